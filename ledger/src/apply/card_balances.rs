@@ -35,13 +35,7 @@ impl LedgerEntry<'_> {
                 payment.amount += part.amount;
                 payment.visits.extend(visits);
             } else {
-                payments.push(CardPayment {
-                    order: payer.id,
-                    card: part.card,
-                    suffix: part.suffix.clone(),
-                    amount: part.amount,
-                    visits: visits.collect(),
-                });
+                payments.push(CardPayment { visits: visits.collect(), ..part.to_payment(payer.id) });
             }
             self.tables.offices.put_record(
                 payer.performance.office().0,
@@ -66,12 +60,12 @@ impl LedgerEntry<'_> {
         ReservedCards::read(&*self.tables.offices, payer)
     }
 
-    /// Returns whether the order's cards can still pay their parts. A card that expires during the payment can.
-    pub(super) fn can_debit_cards(&self, payer: &Order) -> Result<bool, FatalError> {
-        for payment in self.reserved_cards(payer)? {
+    /// Returns whether the cards can still pay their parts. A card that expires during the payment can.
+    pub(super) fn can_debit_cards(&self, payments: &[CardPayment]) -> Result<bool, FatalError> {
+        for payment in payments {
             let Some(state) = self.card_rows().get(payment.card)? else { return Ok(false) };
             let card = &state.card;
-            let can_pay = if card.reservations.contains(&payment) {
+            let can_pay = if card.reservations.contains(payment) {
                 matches!(state.status, CardStatus::Active | CardStatus::Empty | CardStatus::Expired)
                     && card.balance >= payment.amount
             } else {

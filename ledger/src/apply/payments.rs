@@ -185,7 +185,7 @@ impl LedgerEntry<'_> {
         let members = self.member_seats(order, came)?;
         let obstacle = if came == CaptureTiming::Now && self.is_claim_displaced(order)? {
             Some(LIMIT_REASON)
-        } else if !self.can_debit_cards(order)? {
+        } else if !self.can_debit_cards(&self.reserved_cards(order)?)? {
             Some(CARD_REASON)
         } else if amount == self.amount_due(order)? {
             self.exchange_obstacle(order, !matches!(whereabouts, SeatAvailability::Held(_)))?

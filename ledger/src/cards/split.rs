@@ -10,12 +10,15 @@ use std::cmp::Reverse;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::{CardCredential, CardRefusal, CardRows, CardState, CardStatus, MAX_CARDS_PER_PAYMENT, PassTerms};
+use super::{
+    CardCredential, CardPayment, CardRefusal, CardRows, CardState, CardStatus, MAX_CARDS_PER_PAYMENT,
+    PassTerms,
+};
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::extended::ExtendedRefusal;
 use crate::hold::Hold;
-use crate::ids::{CardId, EventId, PerformanceId};
+use crate::ids::{CardId, EventId, OrderId, PerformanceId};
 use crate::money::Currency;
 use crate::office::rows::OfficeRows;
 use crate::pricing::{LineKind, Pricing};
@@ -181,6 +184,19 @@ impl SaleItem<'_> {
     /// The prices of exchanges and packages are fixed, so a pass cannot replace them.
     fn accepts_passes(&self) -> bool {
         !self.event.is_card_product() && self.exchange_credit.is_none() && !self.pricing.is_package()
+    }
+}
+
+impl CardPart {
+    /// Returns the part as a payment of `order`, without any visits.
+    pub(crate) fn to_payment(&self, order: OrderId) -> CardPayment {
+        CardPayment {
+            order,
+            card: self.card,
+            suffix: self.suffix.clone(),
+            amount: self.amount,
+            visits: Vec::new(),
+        }
     }
 }
 

@@ -11,6 +11,7 @@ use super::till::ReceiptLines;
 use super::till_exchange::PricedReturn;
 use super::till_tax::TaxShares;
 use crate::apply::legacy::Steps;
+use crate::cards::CardPayment;
 use crate::commerce::PurchaseState;
 use crate::error::FatalError;
 use crate::exchange::Replacement;
@@ -38,13 +39,17 @@ pub(crate) struct PendingExchange {
     #[stored(since = 16)]
     #[serde(default)]
     pub(crate) is_independent: bool,
+    /// The parts that gift cards pay. They are not reserved, so the confirmation checks them again.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub(crate) cards: Vec<CardPayment>,
 }
 
 impl PendingExchange {
     /// Returns [`tax`](Self::tax) for the purchase as it is now, or `None` if `new` cannot join it.
     pub(crate) fn current_tax(
         &self,
-        state: PurchaseState,
+        mut state: PurchaseState,
         new: Order,
         imported_rate: Option<Percent>,
         steps: Steps,
@@ -52,6 +57,7 @@ impl PendingExchange {
         let mut tax = TaxShares::of_lines(new.lines());
         let credit = ReceiptLines { amount: self.replacement.credit, ..ReceiptLines::for_tickets(&new, &[]) };
         let mut back = PricedReturn::without_payout(credit);
+        state.purchase.card_payments.extend_from_slice(&self.cards);
         back.plan_exchange(state, new, imported_rate, 0, steps).ok()?;
         tax.subtract(&back.tax?);
         Some(tax)
@@ -65,13 +71,16 @@ impl PendingExchange {
             order: self.sale.order,
             performance: self.performance,
             places: Vec::new(),
-            amount: self.sale.total() - self.replacement.credit,
+            amount: self.sale.total()
+                - self.replacement.credit
+                - self.cards.iter().map(|part| part.amount).sum::<i64>(),
             used: 0,
             lines: Vec::new(),
             payments: self.sale.payments.iter().map(reverse).collect(),
         };
         let (method, tax) = (Some(self.sale.method.clone()), Some(self.tax.clone()));
-        PricedReturn { method, tax, ..PricedReturn::without_payout(lines) }
+        let cards = self.cards.iter().map(|part| (part.card, -part.amount)).collect();
+        PricedReturn { method, tax, cards, ..PricedReturn::without_payout(lines) }
     }
 }
 

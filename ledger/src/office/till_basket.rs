@@ -8,7 +8,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::member::ClerkPermissions;
-use super::till::{DeviceJob, RequestedSeats, Return, Tender};
+use super::till::{DeviceJob, RequestedSeats, Return, Sale, Tender};
 use crate::cards::CardCredential;
 use crate::checkout::HoldOptions;
 use crate::command::{Secret, Selection};
@@ -65,6 +65,9 @@ pub enum BasketTrade {
     /// Returns tickets, and pays their money into a new card.
     #[stored(since = 20)]
     Credit(Return),
+    /// Exchanges tickets for dearer ones. The gift cards pay the difference, as far as their balances go.
+    #[stored(since = 20, fields = 3)]
+    Exchange(Box<Sale>, Return, Vec<CardCredential>),
 }
 
 /// Items of one seller, with each performance at most once.

@@ -4,6 +4,7 @@ mod basket_items;
 mod basket_returns;
 mod basket_sales;
 mod baskets;
+mod card_exchanges;
 mod deferred_trades;
 mod exchanges;
 
@@ -16,6 +17,7 @@ use crate::apply::history::Cause;
 use crate::apply::refunds::resolve_ticket_indices;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry, seat_selection};
+use crate::cards::CardSplit;
 use crate::change::OrderNotice;
 use crate::error::FatalError;
 use crate::history::Actor;
@@ -48,6 +50,8 @@ struct CheckedSale<'s> {
     payments: Vec<TillPayment>,
     currency: Currency,
     source: SeatSource,
+    /// The parts of the price that gift cards pay.
+    cards: CardSplit,
 }
 
 /// Source of the seats in a sale.
@@ -191,7 +195,7 @@ impl LedgerEntry<'_> {
             }
         };
         let payments = tender.sale_payments(priced.total(), cash_increment)?;
-        Ok(CheckedSale { sale, priced, payments, currency, source })
+        Ok(CheckedSale { sale, priced, payments, currency, source, cards: CardSplit::default() })
     }
 
     fn apply_sale(
@@ -447,7 +451,7 @@ fn validate_tender(
     {
         return Err(OfficeRefusal::OtherTender { method: method.clone() }.into());
     }
-    let price = sale.map_or(0, |sale| sale.priced.total());
+    let price = sale.map_or(0, |sale| sale.priced.total() - sale.cards.paid_for(0));
     let due = price - back.map_or(0, |back| back.priced.lines.amount);
     if trade.expected.is_some_and(|expected| expected != due) {
         return Err(OfficeRefusal::OtherAmount { due }.into());

@@ -19,57 +19,71 @@ const SALES: u32 = 5;
 #[test]
 fn random_sequences_at_a_till_return_each_part_to_its_source() {
     let seeds = Seeds { selected: selected_seeds(), known: &[], search_max: SEARCH_SEQUENCES_MAX };
-    seeds.assert_reach(&["Declined", "Returned", "Credit", "TwoSources", "OnlyCards"], |seed| {
-        let mut rng = fastrand::Rng::with_seed(seed);
-        let mut reached: BTreeSet<&str> = BTreeSet::new();
-        let mut till = BasketTill::open();
-        let mut kept = till.sell_cards(CASH).unwrap().amount;
-        let mut terminal = 0;
-        let mut sales = Vec::new();
-        for number in 0..SALES {
-            let sale = sell(&mut till, &mut rng, number);
-            reached.extend((sale.by_cards > 0).then_some(if sale.amount > 0 {
-                "TwoSources"
-            } else {
-                "OnlyCards"
-            }));
-            if rng.u8(..5) == 0 {
-                let void = till.void(&sale).unwrap();
-                assert_eq!((void.amount, void.by_cards), (-sale.amount, -sale.by_cards));
-                reached.insert("Declined");
+    seeds.assert_reach(
+        &["Declined", "Returned", "Credit", "TwoSources", "OnlyCards", "ExchangeByCard"],
+        |seed| {
+            let mut rng = fastrand::Rng::with_seed(seed);
+            let mut reached: BTreeSet<&str> = BTreeSet::new();
+            let mut till = BasketTill::open();
+            let mut kept = till.sell_cards(CASH).unwrap().amount;
+            let mut terminal = 0;
+            let mut sales = Vec::new();
+            for number in 0..SALES {
+                let sale = sell(&mut till, &mut rng, number);
+                reached.extend((sale.by_cards > 0).then_some(if sale.amount > 0 {
+                    "TwoSources"
+                } else {
+                    "OnlyCards"
+                }));
+                if rng.u8(..5) == 0 {
+                    let void = till.void(&sale).unwrap();
+                    assert_eq!((void.amount, void.by_cards), (-sale.amount, -sale.by_cards));
+                    reached.insert("Declined");
+                }
+                terminal += till.approve_all().iter().sum::<i64>();
+                sales.push(sale);
+                let orders = &sales[rng.usize(..sales.len())].orders;
+                let mut order = orders[rng.usize(..orders.len())];
+                if till.0.order(order).status != OrderStatus::Booked {
+                    continue;
+                }
+                let tender = if rng.bool() { CASH } else { Tender::Card };
+                if rng.bool()
+                    && let Ok(exchange) = till.exchange(order, 2, SALES, &["GIFT"], tender)
+                {
+                    terminal += till.approve_all().iter().sum::<i64>();
+                    order = exchange.orders[0];
+                    reached.insert("ExchangeByCard");
+                }
+                if rng.bool() {
+                    till.take_back(order).unwrap();
+                    reached.insert("Returned");
+                } else {
+                    let before = balances(&till);
+                    let slip = till.trade(BasketTrade::Credit(whole(order)), CASH).unwrap();
+                    let credit = -slip.by_cards - (balances(&till) - before);
+                    reached.extend((credit > 0).then_some("Credit"));
+                    kept += credit;
+                }
+            }
+            for sale in &sales {
+                if sale.orders.iter().any(|order| till.0.order(*order).status == OrderStatus::Booked) {
+                    till.void(sale).unwrap();
+                }
             }
             terminal += till.approve_all().iter().sum::<i64>();
-            sales.push(sale);
-            let orders = &sales[rng.usize(..sales.len())].orders;
-            let order = orders[rng.usize(..orders.len())];
-            if till.0.order(order).status != OrderStatus::Booked {
-                continue;
-            }
-            if rng.bool() {
-                till.take_back(order).unwrap();
-                reached.insert("Returned");
-            } else {
-                let before = balances(&till);
-                let slip = till.trade(BasketTrade::Credit(whole(order)), CASH).unwrap();
-                let credit = -slip.by_cards - (balances(&till) - before);
-                reached.extend((credit > 0).then_some("Credit"));
-                kept += credit;
-            }
-        }
-        for sale in &sales {
-            if sale.orders.iter().any(|order| till.0.order(*order).status == OrderStatus::Booked) {
-                till.void(sale).unwrap();
-            }
-        }
-        terminal += till.approve_all().iter().sum::<i64>();
-        let session = till.session();
-        assert_eq!((session.cash + session.card, session.invoice, session.sold), (kept, 0, session.returned));
-        assert_eq!(
-            (terminal, till.card("GIFT").available, till.card("PASS").available),
-            (session.card, 2_500, 8_000)
-        );
-        reached
-    });
+            let session = till.session();
+            assert_eq!(
+                (session.cash + session.card, session.invoice, session.sold),
+                (kept, 0, session.returned)
+            );
+            assert_eq!(
+                (terminal, till.card("GIFT").available, till.card("PASS").available),
+                (session.card, 2_500, 8_000)
+            );
+            reached
+        },
+    );
 }
 
 fn balances(till: &BasketTill) -> i64 {

@@ -11,9 +11,10 @@ use marquee_ledger::command::{Secret, Selection};
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::till::{
-    DeviceJob, Operation, RequestedSeats, Return, Session, Tender, Till, TillCommand, TillTransaction,
+    DeviceJob, Operation, RequestedSeats, Return, Sale, Session, Tender, Till, TillCommand, TillTransaction,
 };
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
+use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackageAction, PackageCommand, PackageDefinition, PackageKind, PackagePrice};
 use marquee_ledger::{
     Command, EventId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrderId, PackageId, PerformanceId,
@@ -26,7 +27,7 @@ use crate::fixture::VENUE;
 
 pub(crate) const CASH: Tender = Tender::Cash { given: None };
 pub(crate) const GIFT_CARD: PerformanceId = PerformanceId::from_parts(2, VENUE, 30);
-/// Ten visits for 8.00 each.
+/// Ten visits for 8.00 each, and at most five per performance.
 pub(crate) const PASS: PerformanceId = PerformanceId::from_parts(2, VENUE, 31);
 /// The first and the third performance for 32.00.
 pub(crate) const SERIES: PackageId = PackageId::from_parts(2, VENUE, 32);
@@ -87,7 +88,7 @@ impl BasketTill {
                 CardProductKind::Pass {
                     visits: 10,
                     visit_value: 800,
-                    per_performance: 10,
+                    per_performance: 5,
                     covers_up_to: None,
                 },
             ),
@@ -126,6 +127,32 @@ impl BasketTill {
     pub(crate) fn sell_cards(&mut self, tender: Tender) -> Result<Slip, ExtendedRefusal> {
         let gift = BasketItem::Card(GIFT_CARD, Some(2_500), Some(code("GIFT")));
         self.sell(vec![gift, BasketItem::Card(PASS, None, Some(code("PASS")))], &[], tender)
+    }
+
+    /// Exchanges an order for a seat of the performance at `index`.
+    pub(crate) fn exchange(
+        &mut self,
+        order: OrderId,
+        index: usize,
+        number: u32,
+        cards: &[&str],
+        tender: Tender,
+    ) -> Result<Slip, ExtendedRefusal> {
+        let sale = Sale {
+            performance: performance(index),
+            places: RequestedSeats::Free(seat(number)),
+            buyer: Buyer::default(),
+            secret: Secret(8),
+            seller: String::new(),
+            options: None,
+        };
+        if !cards.is_empty() {
+            let cards = cards.iter().copied().map(code).collect();
+            return self.trade(BasketTrade::Exchange(Box::new(sale), whole(order), cards), tender);
+        }
+        let trade = TillTransaction { sale: Some(sale), back: Some(whole(order)), tender, expected: None };
+        self.ring(Operation::Exchange(Box::new(trade))).map_err(ExtendedRefusal::Base)?;
+        Ok(self.check_slip(self.state().receipts))
     }
 
     pub(crate) fn void(&mut self, sale: &Slip) -> Result<Slip, ExtendedRefusal> {
@@ -169,6 +196,10 @@ impl BasketTill {
             [Tender::Card, Tender::Split { card: 0, given: None }, Tender::Invoice { to: String::new() }];
         let tender =
             others.into_iter().find(|tender| Some(tender.method()) == method.as_deref()).unwrap_or(CASH);
+        self.return_by(id, tender)
+    }
+
+    pub(crate) fn return_by(&mut self, id: OrderId, tender: Tender) -> Result<Slip, Refusal> {
         let trade = TillTransaction { sale: None, back: Some(whole(id)), tender, expected: None };
         self.ring(Operation::Trade(Box::new(trade)))?;
         Ok(self.check_slip(self.state().receipts))
@@ -225,7 +256,17 @@ impl BasketTill {
             let balances = [Account::Cash, Account::Terminal].map(|account| {
                 lines.iter().filter(|line| line.account == account).map(|line| line.amount).sum::<i64>()
             });
-            assert_eq!(balances, [session.drawer_balance(), session.card]);
+            // The journal gets an exchange only when its terminal payment is confirmed.
+            let mut expected = [session.drawer_balance(), session.card];
+            for due in reader.till(till_id()).unwrap().unpaid {
+                if reader.quote_exchange_void(till_id().office(), due.order).unwrap().is_some() {
+                    let totals =
+                        reader.till_receipt(till_id(), due.receipt).unwrap().unwrap().0.payment_totals();
+                    expected[0] -= totals.cash + totals.rounding;
+                    expected[1] -= totals.card;
+                }
+            }
+            assert_eq!(balances, expected);
             let by_cards = |from| reader.receipts_paid_by_cards(till_id(), from, last).unwrap();
             let (by_rate, cards_sold) = reader.receipts_takings(till_id(), 1, last).unwrap();
             let takings = session.cash + session.card + session.invoice + by_cards(1) - cards_sold;

@@ -119,6 +119,58 @@ fn preprinted_cards_pay_once_they_are_paid_for_and_get_their_parts_back() {
 }
 
 #[test]
+fn a_gift_card_pays_for_an_exchange_alone_or_with_any_tender() {
+    let mut till = BasketTill::open();
+    till.sell_cards(CASH).unwrap();
+    let old = till.sell(tickets(&[0], 0), &[], CASH).unwrap().orders[0];
+    let refused = Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::NotApplicable });
+    assert_eq!(till.exchange(old, 2, 0, &["PASS"], CASH), refused);
+    assert_eq!(till.exchange(old, 3, 0, &["GIFT"], CASH), refused);
+    let alone = till.exchange(old, 2, 0, &["GIFT"], CASH).unwrap();
+    assert_eq!((alone.amount, alone.by_cards), (0, 2_000));
+
+    for tender in [CASH, Tender::Card, Tender::Split { card: 700, given: None }] {
+        let old = till.sell(tickets(&[0], 1), &[], CASH).unwrap().orders[0];
+        let new = till.exchange(old, 2, 1, &["GIFT"], tender).unwrap();
+        till.approve_all();
+        assert_eq!((new.amount, new.by_cards, till.card("GIFT").available), (1_500, 500, 0));
+        let back = till.take_back(new.orders[0]).unwrap();
+        assert_eq!((back.amount, back.by_cards), (-2_600, -500));
+    }
+}
+
+#[test]
+fn an_exchange_is_voided_if_its_gift_card_is_spent_before_the_terminal_approves() {
+    let mut till = BasketTill::open();
+    till.sell_cards(CASH).unwrap();
+    let old = till.sell(tickets(&[0], 0), &["GIFT"], CASH).unwrap().orders[0];
+    let pending = till.exchange(old, 2, 0, &["GIFT"], Tender::Card).unwrap();
+    till.sell(tickets(&[0], 1), &["GIFT"], CASH).unwrap();
+    assert_eq!(till.approve_all(), [600]);
+    let void = till.return_by(pending.orders[0], Tender::Card).unwrap();
+    assert_eq!((void.by_cards, till.approve_all()), (-1_400, vec![-600]));
+    assert_eq!((till.0.order(old).status, till.card("GIFT").available), (OrderStatus::Booked, 300));
+}
+
+#[test]
+fn an_exchange_moves_a_visit_within_the_limit_and_pays_nothing_out() {
+    let mut till = BasketTill::open();
+    till.sell_cards(CASH).unwrap();
+    let mut visit = |index, number| till.sell(tickets(&[index], number), &["PASS"], CASH).unwrap().orders[0];
+    let full: Vec<_> = (0..5).map(|number| visit(2, number)).collect();
+    let other = visit(0, 0);
+    let limit = ExtendedRefusal::Base(Refusal::TicketLimit { limit: 5 });
+    assert_eq!(till.exchange(other, 2, 5, &[], CASH), Err(limit));
+    let free = till.exchange(full[0], 3, 0, &[], CASH).unwrap();
+    let dearer = till.exchange(other, 2, 5, &[], CASH).unwrap();
+    assert_eq!((free.amount, dearer.amount, till.card("PASS").visits_left()), (0, 0, Some(4)));
+    assert_eq!(
+        (till.take_back(free.orders[0]).unwrap().amount, till.card("PASS").visits_left()),
+        (0, Some(5))
+    );
+}
+
+#[test]
 fn credit_replaces_the_money_of_a_confirmed_payment() {
     let mut till = BasketTill::open();
     let sale = till.sell(tickets(&[0, 2], 0), &[], Tender::Card).unwrap();

@@ -1,6 +1,7 @@
 //! The `basket` of a till's trade or quote: several performances, packages, gift cards and passes.
 
 use marquee_ledger::basket::MAX_HOLDS;
+use marquee_ledger::cards::CardCredential;
 use marquee_ledger::office::till::RequestedSeats;
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade};
 use marquee_ledger::{PackageId, PerformanceId, RenewalId};
@@ -9,6 +10,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::fields::{TEXT_CHARS_MAX, validate_required_line};
+use super::quotes::exchanged_order;
 use super::tills::{ReturnForm, SaleForm, TillContext, till_buyer};
 use crate::{Problem, kinds};
 
@@ -22,6 +24,19 @@ pub(super) enum TillBasketForm {
     Void(TillBasketVoidForm),
     /// Returns tickets, and issues credit instead of money.
     Credit(ReturnForm),
+    /// Exchanges tickets for dearer ones, and pays the difference with gift cards.
+    Exchange(Box<TillCardExchangeForm>),
+}
+
+/// An exchange, as with a trade's `is_exchange`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TillCardExchangeForm {
+    sale: SaleForm,
+    #[serde(rename = "return")]
+    back: ReturnForm,
+    /// The codes of one to five gift cards. The `tender` pays the rest.
+    gift_cards: Vec<String>,
 }
 
 /// Up to 20 performances and cards of one seller. Each performance may occur once.
@@ -93,6 +108,13 @@ impl TillBasketForm {
                 frees_used_seats: void.free_used_seats,
             },
             Self::Credit(back) => BasketTrade::Credit(back.into_return()?),
+            Self::Exchange(form) => {
+                let (sale, _shop) = form.sale.to_sale(&at.app, &at.key, at.texts)?;
+                let cards = form.gift_cards.iter().map(|code| credential(code)).collect::<Result<_, _>>()?;
+                let back = form.back.into_return()?;
+                exchanged_order(&at.app, at.till.office(), Some(back.order), Some(sale.performance))?;
+                BasketTrade::Exchange(Box::new(sale), back, cards)
+            }
         })
     }
 }
@@ -122,16 +144,20 @@ impl TillBasketSaleForm {
             }
             basket.items.push(BasketItem::Package(package.package_id, package.renewal_id, dates));
         }
-        let credential = |code: &String| parse_code(code).map(|code| code.credential(""));
         for card in &self.cards {
             let invalid =
                 |_unknown| Problem::invalid("/basket/sale/cards", "a code has 4 to 64 letters and digits");
-            let code = card.code.as_ref().map(credential).transpose().map_err(invalid)?;
+            let code = card.code.as_deref().map(credential).transpose().map_err(invalid)?;
             basket.items.push(BasketItem::Card(card.product_id, card.amount, code));
         }
-        basket.cards = self.gift_cards.iter().map(credential).collect::<Result<_, _>>()?;
+        basket.cards = self.gift_cards.iter().map(|code| credential(code)).collect::<Result<_, _>>()?;
         basket.buyer = till_buyer(app, self.name.as_deref(), self.email.as_deref(), *texts)?;
         basket.seller = app.selling.seller_name();
         Ok(basket)
     }
+}
+
+/// A till needs no PIN.
+fn credential(code: &str) -> Result<CardCredential, Problem> {
+    Ok(parse_code(code)?.credential(""))
 }

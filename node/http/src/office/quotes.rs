@@ -130,9 +130,10 @@ struct TillQuote {
 impl From<BasketAmounts> for TillQuote {
     fn from(amounts: BasketAmounts) -> Self {
         let PaymentTotals { cash, card, rounding } = amounts.payments.iter().collect();
+        let price: i64 = amounts.lines.iter().map(|line| line.net + line.tax).sum();
         Self {
             amount: amounts.amount,
-            credit: (-amounts.amount).max(0),
+            credit: price - amounts.cards.max(0) - amounts.amount,
             refund_tender: None,
             online_refund: 0,
             cash,

@@ -363,8 +363,9 @@ impl TillReceiptBody {
                 let returned_tax = read_ledger(&app.replica, |ledger| ledger.returned_tax(till, number))?;
                 let sold =
                     sold.map(|lines| ReceiptLinesBody::new(app, &lines, None, gift_cards.max(0), texts));
-                let returned = returned
-                    .map(|lines| ReceiptLinesBody::new(app, &lines, returned_tax, -gift_cards, texts));
+                let returned = returned.map(|lines| {
+                    ReceiptLinesBody::new(app, &lines, returned_tax, (-gift_cards).max(0), texts)
+                });
                 Self {
                     kind,
                     tender: Some(tender.method()),

@@ -72,6 +72,9 @@ fn find_obstacle(
         sold.extend(sale.items.iter().flat_map(BasketItem::performances));
     } else if let BasketTrade::Credit(back) = &basket.trade {
         returned = Some(back.order);
+    } else if let BasketTrade::Exchange(sale, back, _cards) = &basket.trade {
+        sold.push(sale.performance);
+        returned = Some(back.order);
     } else if let BasketTrade::Void { receipt, .. } = basket.trade {
         let found = read_ledger(replica, |ledger| ledger.till_receipt(basket.till, receipt))?;
         returned = found.and_then(|(receipt, _annotations)| receipt.ticket_order_id());

@@ -1,7 +1,7 @@
 //! The steps that all of a till's [basket trades](crate::office::till_basket) share: checks, the quote and receipts.
 
 use super::check_cash;
-use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::extended::ExtendedOutcome;
 use crate::history::Actor;
 use crate::ids::CardId;
@@ -69,48 +69,62 @@ impl LedgerEntry<'_> {
                 self.void_till_basket(at, *receipt, reason, *frees_used_seats)
             }
             BasketTrade::Credit(back) => self.return_for_credit(at, back),
+            BasketTrade::Exchange(sale, back, cards) => self.exchange_with_cards(at, sale, back, cards),
         }
     }
 
     /// Issues the receipts of a sale, or those of a return if there is a `reason`. Returns the last one.
     pub(super) fn issue_basket_receipts(
         &mut self,
-        at: OpenTill<'_>,
+        mut at: OpenTill<'_>,
         parts: Vec<ReceiptPart>,
         reason: Option<&str>,
     ) -> ExtendedCommandResult {
         let first_receipt = at.receipt(0);
         let last_receipt = at.receipt(parts.len() - 1);
-        let OpenTill { request, mut till, session } = at;
-        for (number, ReceiptPart { lines, tender, cards, issued }) in (first_receipt..).zip(parts) {
+        for ReceiptPart { lines, tender, cards, issued } in parts {
             let (amount, sold, returned) = if reason.is_some() {
                 (-lines.amount, None, Some(lines))
             } else {
                 (lines.amount, Some(lines), None)
             };
             let reason = reason.unwrap_or_default().to_owned();
-            let receipt = Receipt {
-                number,
-                session: till.sessions,
-                at_ms: self.at.now_ms,
-                clerk: request.clerk.clone(),
-                currency: session.currency,
-                amount,
-                event: ReceiptEvent::Traded { sold, returned, reason, tender },
-                follows: till.hash,
-                original_hash: None,
-                cash_increment: 0,
-            };
-            let prints = request.job.prints.clone().filter(|_language| number == last_receipt);
-            self.issue_receipt(
-                request.till,
-                &mut till,
-                &receipt,
-                &DeviceJob { prints, signs: request.job.signs },
-            )?;
+            let event = ReceiptEvent::Traded { sold, returned, reason, tender };
             let extension = ReceiptExtension { first_receipt, last_receipt, cards, issued };
-            self.tables.offices.put_record(request.till.0, number.into(), &extension)?;
+            self.issue_extended_receipt(&mut at, amount, event, &extension)?;
         }
         Ok(Ok(ExtendedOutcome::Base(OfficeOutcome::Receipt(last_receipt).into())))
+    }
+
+    /// Issues the till's next receipt. Only the last one of a trade is printed.
+    pub(super) fn issue_extended_receipt(
+        &mut self,
+        at: &mut OpenTill<'_>,
+        amount: i64,
+        event: ReceiptEvent,
+        extension: &ReceiptExtension,
+    ) -> CommandResult {
+        let request = at.request;
+        let number = at.receipt(0);
+        let receipt = Receipt {
+            number,
+            session: at.till.sessions,
+            at_ms: self.at.now_ms,
+            clerk: request.clerk.clone(),
+            currency: at.session.currency,
+            amount,
+            event,
+            follows: at.till.hash,
+            original_hash: None,
+            cash_increment: 0,
+        };
+        self.tables.offices.put_record(request.till.0, number.into(), extension)?;
+        let prints = request.job.prints.clone().filter(|_language| number == extension.last_receipt);
+        self.issue_receipt(
+            request.till,
+            &mut at.till,
+            &receipt,
+            &DeviceJob { prints, signs: request.job.signs },
+        )
     }
 }

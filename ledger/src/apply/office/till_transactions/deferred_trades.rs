@@ -72,6 +72,7 @@ impl LedgerEntry<'_> {
             tax,
             is_paid: false,
             is_independent: true,
+            cards: Vec::new(),
         };
         self.tables.offices.put_record(id.office().0, order.0, &pending)?;
         Ok(sold)

@@ -8,6 +8,7 @@ use crate::apply::office::tills::Clerk;
 use crate::apply::office::{RESERVATION_HOLDER, check_same_venue, invalid_refusal};
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry, seat_selection};
+use crate::cards::{CardPayment, CardSplit, ReservedCards};
 use crate::change::SeatStatus;
 use crate::command::{HoldRequest, Selection};
 use crate::error::FatalError;
@@ -31,6 +32,13 @@ use crate::rules::Party;
 use crate::tables;
 use crate::terms::PerformanceStatus;
 
+/// An exchange that has passed all checks except those of its tender.
+pub(super) struct CheckedExchange<'t> {
+    pub(super) selling: CheckedSale<'t>,
+    pub(super) returning: CheckedReturn,
+    pub(super) replacement: Replacement,
+}
+
 impl LedgerEntry<'_> {
     /// Applies an exchange and returns the amount and event for its receipt.
     pub(in crate::apply::office) fn apply_till_exchange(
@@ -41,6 +49,17 @@ impl LedgerEntry<'_> {
         trade: &TillTransaction,
         clerk: &Clerk,
     ) -> Result<(i64, ReceiptEvent), ApplyError> {
+        let checked = self.check_till_exchange(id, session, trade, clerk)?;
+        self.settle_till_exchange(id, till, session, trade, clerk, checked)
+    }
+
+    pub(super) fn check_till_exchange<'t>(
+        &mut self,
+        id: TillId,
+        session: &Session,
+        trade: &'t TillTransaction,
+        clerk: &Clerk,
+    ) -> Result<CheckedExchange<'t>, ApplyError> {
         let (Some(sale), Some(back)) = (&trade.sale, &trade.back) else {
             return Err(invalid_refusal("an exchange needs a sale and a return"));
         };
@@ -80,18 +99,43 @@ impl LedgerEntry<'_> {
         let PricedExchange { sale: priced, payments, back: taken, replacement } =
             PricedExchange::new(&source, refund_source, seats, exchange)?;
         let (currency, chosen) = (source.order.currency, source.indices());
-        let selling = CheckedSale { sale, priced, payments, currency, source: SeatSource::Free };
+        let selling = CheckedSale {
+            sale,
+            priced,
+            payments,
+            currency,
+            source: SeatSource::Free,
+            cards: CardSplit::default(),
+        };
         let returning = CheckedReturn {
             priced: taken,
             currency,
             undo: ReturnTarget::Tickets(Box::new(source.order), chosen),
             frees_used_seats: back.frees_used_seats,
         };
+        Ok(CheckedExchange { selling, returning, replacement })
+    }
+
+    /// Checks the tender, and then books the exchange or lets it wait for the terminal.
+    pub(super) fn settle_till_exchange(
+        &mut self,
+        id: TillId,
+        till: &mut Till,
+        session: &Session,
+        trade: &TillTransaction,
+        clerk: &Clerk,
+        checked: CheckedExchange<'_>,
+    ) -> Result<(i64, ReceiptEvent), ApplyError> {
+        let CheckedExchange { selling, returning, replacement } = checked;
         let (due, card_due) = validate_tender(till, session, trade, Some(&selling), Some(&returning))?;
         // All checks passed; no rejection past this point.
-        let CheckedSale { priced, payments, .. } = selling;
+        let CheckedSale { sale, priced, payments, cards, .. } = selling;
+        let performance = sale.performance;
+        let tender = trade.tender.clone();
         let (order, receipt) = (OrderId(self.next_id(performance)), till.receipts + 1);
-        let sold = ReceiptLines::for_sale(order, performance, &priced, &payments);
+        let mut sold = ReceiptLines::for_sale(order, performance, &priced, &payments);
+        sold.amount -= cards.paid_for(0);
+        let cards: Vec<CardPayment> = cards.parts.iter().map(|part| part.to_payment(order)).collect();
         let reference = format!("{}/{receipt}", id.number());
         let made = CounterSale {
             payments,
@@ -115,17 +159,18 @@ impl LedgerEntry<'_> {
                 tax,
                 is_paid: false,
                 is_independent: false,
+                cards,
             };
             self.tables.offices.put_record(id.office().0, order.0, &pending)?;
         } else {
-            self.book_till_exchange(&made, performance, FREE_SEAT, replacement, frees_used_seats)?;
-            self.pay_out_shares(&returned.payers, cash_increment, &clerk.actor)?;
+            self.book_till_exchange(&made, performance, FREE_SEAT, replacement, cards, frees_used_seats)?;
+            self.pay_out_shares(&returned.payers, session.cash_increment, &clerk.actor)?;
             self.end_add_ons_at_till(order)?;
         }
         if card_due != 0 {
             till.unpaid.push(PendingCardPayment { receipt, order, amount: card_due });
         }
-        let (reason, tender) = (back.reason.clone(), tender.clone());
+        let reason = trade.back.as_ref().map(|back| back.reason.clone()).unwrap_or_default();
         Ok((due, ReceiptEvent::Traded { sold: Some(sold), returned: Some(returned.lines), reason, tender }))
     }
 
@@ -159,9 +204,9 @@ impl LedgerEntry<'_> {
         if pending.is_independent {
             return self.book_deferred_trade(till, receipt, pending).and(Ok(true));
         }
-        let PendingExchange { sale, performance, hold, replacement, frees_used_seats, .. } = pending;
+        let PendingExchange { sale, performance, hold, replacement, frees_used_seats, cards, .. } = pending;
         let sale = CounterSale { at_ms: self.at.now_ms, ..sale };
-        self.book_till_exchange(&sale, performance, held_by(hold), replacement, frees_used_seats)?;
+        self.book_till_exchange(&sale, performance, held_by(hold), replacement, cards, frees_used_seats)?;
         self.end_add_ons_at_till(sale.order)?;
         Ok(true)
     }
@@ -240,6 +285,7 @@ impl LedgerEntry<'_> {
         let is_possible = offer.status == PerformanceStatus::Scheduled
             // A takeover's conflict list can adopt the order from the node that completed the exchange.
             && tables::read_order(&*self.tables.orders, order.id)?.is_none()
+            && self.can_debit_cards(&pending.cards)?
             && match pending.is_independent {
                 true => self.reprice_deferred_return(till, receipt, pending)?.is_some(),
                 false => self.exchange_obstacle(&order, false)?.is_none()
@@ -266,6 +312,7 @@ impl LedgerEntry<'_> {
         performance: PerformanceId,
         from: (SeatStatus, SeatOwner),
         replacement: Replacement,
+        cards: Vec<CardPayment>,
         frees_used_seats: bool,
     ) -> Result<(), FatalError> {
         let Order { buyer, details, customers, .. } = self.load_linked_order(replacement.order)?;
@@ -280,10 +327,13 @@ impl LedgerEntry<'_> {
             sale.lines = vec![(Gateway, total - credit), (Exchange, credit), (Sales, -total)];
             sale.lines.retain(|line| line.1 != 0);
         }
-        if total == credit {
+        if total == credit + cards.iter().map(|part| part.amount).sum::<i64>() {
             order.payment = PaymentStatus::Free;
         }
         self.join_purchase(&mut order, replacement)?;
+        if !cards.is_empty() {
+            self.tables.offices.put_record(performance.office().0, order.id.0, &ReservedCards(cards))?;
+        }
         self.add_live_tickets(performance, &order.customers, order.tickets.len())?;
         self.count_order_hold(&order)?;
         self.consume_code(performance, order.pricing.as_deref())?;
