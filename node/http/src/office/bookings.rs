@@ -53,6 +53,9 @@ pub(super) struct OfficeBooking {
     number: String,
     #[schema(value_type = String)]
     performance_id: PerformanceId,
+    /// The product's name, if the booking is for gift cards or passes. Each of its `tickets` is then one card.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    card_product: Option<String>,
     /// The buyer's name; may be empty.
     name: String,
     /// `online`, or the payment method at a counter: `cash`, `card`, `split`, `invoice` or `free`.
@@ -307,10 +310,17 @@ impl OfficeBooking {
             }
             Ok(quote_return(app, office, order, tickets, 0)?.lines.amount)
         };
+        let card_product = app
+            .replica
+            .catalog_cache()
+            .read()
+            .card_product(order.performance)
+            .map(|product| product.name.clone());
         Ok(Self {
             id: order.id,
             number: BookingNumber::from(order.id).to_string(),
             performance_id: order.performance,
+            card_product,
             name: order.buyer.name.clone(),
             tender: if order.is_paid_at_counter() {
                 order.choice.method.clone()

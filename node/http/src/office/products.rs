@@ -1,7 +1,7 @@
 //! A till's lookups of packages, renewals and cards. They read only this node's data, so they work offline.
 
 use marquee_ledger::card_products::CardProductKind;
-use marquee_ledger::cards::{CardRefusal, CardStatus};
+use marquee_ledger::cards::{CardRefusal, CardState, CardStatus};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::office::OfficeRefusal;
@@ -116,7 +116,7 @@ struct TillBalanceForm {
 
 /// A gift card or pass that can pay.
 #[derive(Debug, Serialize, ToSchema)]
-struct TillBalance {
+pub(super) struct TillBalance {
     #[schema(value_type = String)]
     id: CardId,
     /// The last characters of the code.
@@ -257,14 +257,20 @@ async fn check_balance_at_till(
     if state.status != CardStatus::Active {
         return Err(CardRefusal::Unusable(state.status).into());
     }
-    Ok(axum::Json(TillBalance {
-        id: state.card.id,
-        suffix: state.card.suffix().to_owned(),
-        currency: state.card.currency,
-        balance: state.available,
-        visits: state.visits_left(),
-        expires_at: state.card.expires_at_ms.map(format_timestamp),
-    }))
+    Ok(axum::Json(state.into()))
+}
+
+impl From<CardState> for TillBalance {
+    fn from(state: CardState) -> Self {
+        Self {
+            id: state.card.id,
+            suffix: state.card.suffix().to_owned(),
+            currency: state.card.currency,
+            balance: state.available,
+            visits: state.visits_left(),
+            expires_at: state.card.expires_at_ms.map(format_timestamp),
+        }
+    }
 }
 
 fn own_venue(at: &TillContext) -> Result<u32, OfficeRefusal> {

@@ -1,5 +1,7 @@
 //! Till receipts: listing, printing, export and settling card payments.
 
+use std::collections::BTreeSet;
+
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -27,8 +29,10 @@ use super::bookings::{OfficeBooking, OfficeSeat};
 use super::devices::configured_devices;
 use super::fields::RequestLanguage;
 use super::order_lines::{ReceiptItem, ReceiptTax};
+use super::products::TillBalance;
 use super::receipt_layout::build_printout;
 use super::staff::{IdAndNumber, StaffCredentials, StaffPermission, office_venue};
+use super::vouchers::load_card;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList, Pagination};
 use crate::routing::Routes;
@@ -81,6 +85,9 @@ pub(super) struct TillReceiptBody {
     /// out. Omitted if there were none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) gift_cards_sold: Option<i64>,
+    /// The current balances of the cards in `gift_cards`. Returned only in the response to a completed trade.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    balances: Vec<TillBalance>,
     /// The whole basket, on its last receipt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) basket: Option<TillBasketBody>,
@@ -316,6 +323,7 @@ impl TillReceiptBody {
             rounding,
             gift_cards: (gift_cards != 0).then_some(gift_cards),
             gift_cards_sold: None,
+            balances: Vec::new(),
             basket: None,
             cards,
             tender: None,
@@ -411,7 +419,15 @@ impl TillReceiptBody {
             (None, Some(order)) => OfficeBooking::of_pending_exchange(app, office, order, texts)?,
             (None, None) => None,
         };
-        Ok(Self { booking, ..Self::load(app, till, number, texts)? })
+        let mut body = Self { booking, ..Self::load(app, till, number, texts)? };
+        if !body.is_exchange_pending {
+            let parts = body.basket.as_ref().map_or(&body.cards, |basket| &basket.cards);
+            let cards: BTreeSet<CardId> = parts.iter().map(|part| part.0).collect();
+            for card in cards {
+                body.balances.push(load_card(app, card)?.into());
+            }
+        }
+        Ok(body)
     }
 
     const CSV_COLUMNS: [&str; 23] = [

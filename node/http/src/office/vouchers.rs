@@ -101,7 +101,7 @@ pub(super) fn card_payment_lines(
     Ok(lines)
 }
 
-fn load_card(app: &App, id: CardId) -> Result<CardState, Problem> {
+pub(super) fn load_card(app: &App, id: CardId) -> Result<CardState, Problem> {
     read_ledger(&app.replica, |ledger| ledger.card(id, app.replica.now_ms()))?
         .ok_or_else(|| Problem::not_found("card"))
 }

@@ -34,6 +34,7 @@ async fn a_cards_code_prints_only_from_its_payment_until_the_closing() {
             clerk.send_with_key(Some("a-basket-is-sold-once"), "POST", &trades, request.clone()).await.json();
         assert_eq!((&receipt["number"], &receipt["card_due"]), (&json!(3), &quote["amount"]), "{receipt}");
         assert_eq!(receipt["basket"]["amount"], quote["amount"]);
+        assert_eq!(receipt["booking"]["card_product"], "Gift card");
     }
     assert_eq!(printed_code(&printout(&clerk, office, 3).await), None);
     clerk.post(&till_path(office, "/receipts/3/card"), json!({"is_confirmed": true})).await;
@@ -49,6 +50,7 @@ async fn a_cards_code_prints_only_from_its_payment_until_the_closing() {
     assert_eq!((&paid["amount"], &paid["gift_cards"]), (&json!(0), &json!(price)));
     let balance = clerk.post(&till_path(office, "/balance-checks"), json!({"code": code})).await;
     assert_eq!(balance["balance"], 20_000 - price);
+    assert_eq!(paid["balances"], json!([balance]));
 
     let closing = clerk.post(&till_path(office, "/closing"), json!({"counted": 10_000})).await;
     assert_eq!((&closing["difference"], &closing["gift_cards"]), (&json!(0), &json!(price)));
