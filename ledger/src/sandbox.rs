@@ -8,17 +8,19 @@
 //!
 //! [Imported orders](crate::imported_orders) are real. They keep their ids and the state of their tickets, so no barcode
 //! or ticket code starts or stops working. Only their money is booked again, in `apply/kept_imports.rs`.
+//! Imported cards are real too. They keep their codes and blocks, and return to their imported balances.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_schema::Stored;
 use redb::{ReadableTable, ReadableTableMetadata};
 use serde::Deserialize;
 
+use crate::cards::{Card, CardEvent, CardOfCode, CardOrigin, history_key};
 use crate::commerce::Transaction;
 use crate::documents::Document;
 use crate::error::FatalError;
-use crate::ids::{OrderId, PerformanceId, TicketId};
+use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
 use crate::imported_orders::records::is_touched;
 use crate::office::rows::{BranchOrder, OfficeRecord, at_go_live};
 use crate::office::till::Receipt;
@@ -48,6 +50,9 @@ pub enum RemovalStep {
     /// Deletes these orders, or books them again if they are imported. Must follow all other steps.
     #[stored(since = 18)]
     Orders(Vec<OrderId>),
+    /// Books these imported cards again. Must follow the deletion of the office rows.
+    #[stored(since = 20)]
+    Cards(Vec<CardId>),
 }
 
 /// The counts of the records that a removal deletes, and of the orders that it keeps.
@@ -74,6 +79,10 @@ pub struct SandboxSales {
     pub transactions: u64,
     /// Numbered receipts, invoices and credit notes.
     pub documents: u64,
+    /// Gift cards, credit and passes that were sold, issued or written off.
+    pub cards: u64,
+    /// Imported cards that stay.
+    pub kept_cards: u64,
 }
 
 impl SandboxSales {
@@ -94,6 +103,8 @@ pub(crate) enum AtGoLive {
     Keep,
     /// The row's item is an order or one of its tickets. The row stays if that order does.
     KeepWithOrder,
+    /// An imported card stays with its codes and the first entry of its history, unless it was written off.
+    KeepWithCard,
     Remove,
 }
 
@@ -147,12 +158,15 @@ impl Reader<'_> {
             }
         }
         let mut keys = Vec::new();
+        let mut cards = BTreeMap::new();
         for row in state.open_table(names.offices())?.iter()? {
-            let (scope, item) = split_pair(row?.0.value());
+            let (key, bytes) = row?;
+            let (scope, item) = split_pair(key.value());
             let kind = scope as u8;
             let is_kept = match at_go_live(kind)? {
                 AtGoLive::Keep => true,
                 AtGoLive::KeepWithOrder => kept.contains(&TicketId(item).order()),
+                AtGoLive::KeepWithCard => self.keeps_card_row(scope, item, bytes.value(), &mut cards)?,
                 AtGoLive::Remove => false,
             };
             if !is_kept {
@@ -162,8 +176,12 @@ impl Reader<'_> {
             sales.receipts += u64::from(kind == Receipt::KIND);
             sales.transactions += u64::from(kind == Transaction::KIND);
             sales.documents += u64::from(kind == Document::KIND);
+            sales.cards += u64::from(kind == Card::KIND && !is_kept);
         }
         steps.extend(keys.chunks(STEP_ROWS as usize).map(|keys| RemovalStep::OfficeRows(keys.to_vec())));
+        let cards: Vec<CardId> = cards.into_values().collect();
+        sales.kept_cards += cards.len() as u64;
+        steps.extend(cards.chunks(STEP_ROWS as usize).map(|ids| RemovalStep::Cards(ids.to_vec())));
         let lengths = [
             state.open_table(names.holds())?.len()?,
             state.open_table(names.customers())?.len()?,
@@ -174,6 +192,33 @@ impl Reader<'_> {
         steps.extend((0..count).map(|_step| RemovalStep::SalesRows(STEP_ROWS)));
         steps.extend(orders.chunks(STEP_ROWS as usize).map(|ids| RemovalStep::Orders(ids.to_vec())));
         Ok(steps)
+    }
+
+    /// Collects the `kept` cards by office and first history entry. A venue's cards precede their other rows.
+    fn keeps_card_row(
+        &self,
+        scope: u128,
+        item: u128,
+        bytes: &[u8],
+        kept: &mut BTreeMap<(u128, u128), CardId>,
+    ) -> Result<bool, FatalError> {
+        let office = scope >> 8;
+        let kind = scope as u8;
+        let entry = if kind == Card::KIND {
+            let card: Card = record::decode(bytes)?;
+            let first = history_key(card.id, 0);
+            if card.origin == CardOrigin::Imported
+                && self.card_history(&card, usize::MAX)?.iter().all(|entry| entry.event != CardEvent::Expired)
+            {
+                kept.insert((office, first), card.id);
+            }
+            first
+        } else if kind == CardOfCode::KIND {
+            history_key(record::decode::<CardOfCode>(bytes)?.0, 0)
+        } else {
+            item
+        };
+        Ok(kept.contains_key(&(office, entry)))
     }
 
     /// Returns the [touched](Self::touched_orders) orders of all imports. Reads every order of the ledger.

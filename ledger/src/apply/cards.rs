@@ -141,6 +141,25 @@ impl<'a> LedgerEntry<'a> {
         self.change_card(&mut card, CardEvent::Replaced, 0, cause)
     }
 
+    /// Returns a card to its imported balance, after going live has emptied the journal and its later history.
+    pub(super) fn keep_imported_card(&mut self, id: CardId) -> Result<(), FatalError> {
+        let Some(card) = self.load_card(id)? else { return Ok(()) };
+        let import = self
+            .tables
+            .offices
+            .one::<CardEntry>(office_of(&card), history_key(id, 0))?
+            .ok_or_else(|| missing(id))?;
+        self.journal_card_import(&card, import.amount, import.by)?;
+        self.save_card(&Card {
+            balance: import.amount,
+            shortfall: 0,
+            reservations: Vec::new(),
+            visits: Vec::new(),
+            entries: 1,
+            ..card
+        })
+    }
+
     fn edit_card(
         &mut self,
         mut card: Card,
@@ -195,9 +214,7 @@ impl<'a> LedgerEntry<'a> {
                     secret: None,
                     ..self.draft_card(command, terms, Secret(0))
                 };
-                let mut transaction = self.card_transaction(&card, -terms.amount, cause.by);
-                transaction.movements.push(Movement::new(Tender::Elsewhere, terms.amount));
-                self.append_transaction(command.venue, &transaction)?;
+                self.journal_card_import(&card, terms.amount, cause.by)?;
                 self.save_code(&card)?;
                 self.change_card(&mut card, CardEvent::Issued, terms.amount, cause)?;
             }
@@ -212,6 +229,12 @@ impl<'a> LedgerEntry<'a> {
             expires_at_ms: terms.expires_at_ms,
             ..Card::new(id, Some(command.seller), terms.currency, CardOrigin::Issued, secret)
         }
+    }
+
+    fn journal_card_import(&mut self, card: &Card, amount: i64, by: Initiator) -> Result<(), FatalError> {
+        let mut transaction = self.card_transaction(card, -amount, by);
+        transaction.movements.push(Movement::new(Tender::Elsewhere, amount));
+        self.append_transaction(card.id.partition(), &transaction)
     }
 
     /// Journals `income` that lowers the liability for a card. An expense is negative.

@@ -40,6 +40,7 @@ impl LedgerEntry<'_> {
                 self.memory.journal_heads.clear();
             }
             RemovalStep::SalesRows(limit) => self.delete_sales_rows(*limit as usize)?,
+            RemovalStep::Cards(ids) => ids.iter().try_for_each(|id| self.keep_imported_card(*id))?,
             RemovalStep::Orders(ids) => ids.iter().try_for_each(|id| self.delete_or_keep_order(*id))?,
         }
         self.note_erased(Erased::Buyer);

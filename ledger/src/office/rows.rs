@@ -161,9 +161,9 @@ kinds! {
     241 Remove PackageHold; // performance, hold
     242 Remove Subscription; // package, first order of the set
     243 Keep Renewal; // package, renewal
-    160 Remove Card; // own office, card
-    161 Remove CardOfCode; // own office, `CardKey`
-    162 Remove CardEntry; // own office, `history_key`
+    160 KeepWithCard Card; // own office, card
+    161 KeepWithCard CardOfCode; // own office, `CardKey`
+    162 KeepWithCard CardEntry; // own office, `history_key`
     163 Remove ReservedCards; // own office, order
     60 Keep PromoCode; // `event_scope`, `code_key`
     61 Remove CodeUsage; // `event_scope`, `code_key`

@@ -27,6 +27,7 @@ use marquee_ledger::{
 };
 
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
+use crate::imported_orders::go_live;
 
 pub(crate) const SELLER: OrganizationId = OrganizationId(1);
 const PRODUCT: PerformanceId = PerformanceId::from_parts(2, VENUE, 30);
@@ -239,6 +240,27 @@ fn an_import_never_refills_and_short_codes_need_a_pin_online() {
     shop.staff(CardAction::Expire(card)).unwrap();
     assert_eq!(shop.staff(import), Ok(ExtendedOutcome::CardsImported(vec![false; 3])));
     assert_eq!(shop.card(card).card.balance, 0);
+}
+
+#[test]
+fn going_live_keeps_only_imported_cards_and_undoes_their_test_spending() {
+    let mut shop = Shop::new();
+    let codes = ["1001", "1002"].map(|code| CardCode::parse(code).unwrap().credential("42"));
+    let import = CardAction::Import(codes.clone().map(|code| ImportedCard::new(code, worth(1_700))).to_vec());
+    shop.staff(import.clone()).unwrap();
+    let [kept, written_off] = codes.map(|code| shop.find(&code, true).unwrap().card.id);
+    shop.staff(CardAction::Replace(kept, Secret(3))).unwrap();
+    shop.staff(CardAction::Expire(written_off)).unwrap();
+    shop.issue(worth(500));
+    shop.buy(&[0], &[kept]).unwrap();
+    shop.buy(&[1], &[kept]).unwrap();
+    // An interrupted removal runs again.
+    for deleted in [2, 0] {
+        let sales = go_live(&mut shop.0);
+        assert_eq!((sales.cards, sales.kept_cards), (deleted, 1));
+        assert_eq!(shop.find(&shop.credential(kept), true).unwrap().available, 1_700);
+    }
+    assert_eq!(shop.staff(import), Ok(ExtendedOutcome::CardsImported(vec![false, true])));
 }
 
 #[test]

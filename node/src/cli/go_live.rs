@@ -139,6 +139,7 @@ fn preview(plan: &RemovalPlan) -> String {
         ("Orders of undone imports", sales.undone_orders),
         ("Free orders", sales.free_orders),
         ("Sales recorded at branches", sales.branch_sales),
+        ("Gift cards, credit and passes", sales.cards),
         ("Till receipts", sales.receipts),
         ("Accounting transactions", sales.transactions),
         ("Invoices and other documents", sales.documents),
@@ -146,12 +147,16 @@ fn preview(plan: &RemovalPlan) -> String {
     ];
     let lines = counts.map(|(name, count)| format!("  {name}: {count}\n")).concat();
     let imports = preview_imports(plan);
+    let cards = match sales.kept_cards {
+        0 => String::new(),
+        kept => format!("Imported cards that stay, with their imported balances: {kept}\n\n"),
+    };
     format!(
         "Going live permanently deletes:\n{lines}  \
          The tickets and scans of these orders\n  \
          All holds, allotments, reports, waiting lists, wallet passes and queued messages\n\n\
          It keeps venues, halls, events, performances, price lists, promo codes, killed seats, accounts and teams.\n\n\
-         {imports}Cash and bank transfers do not pass through the gateway. Check that none of the deleted orders is real.\n\
+         {imports}{cards}Cash and bank transfers do not pass through the gateway. Check that none of the deleted orders is real.\n\
          Nothing was changed. To go live, repeat the command with --delete-orders {}\n",
         sales.orders()
     )
