@@ -111,9 +111,10 @@ async fn an_unusable_card_is_explained_and_keeps_the_hold() {
 }
 
 #[tokio::test]
-async fn wrong_guesses_never_lock_out_a_generated_code() {
+async fn wrong_guesses_are_limited_without_locking_out_the_network() {
     let show = Box::pin(SalesFixture::open()).await;
-    assert_eq!(import(&show, "", "code,pin,balance\n1001,77,5\n1002,77,5\n").await.status, 200);
+    let rows: Vec<String> = (1_001..1_060).map(|code| format!("{code},77,5")).collect();
+    assert_eq!(import(&show, "", &format!("code,pin,balance\n{}", rows.join("\n"))).await.status, 200);
     let card = issue(&show, 500).await;
     for pin in 0..5 {
         assert_eq!(look_up(&show, &format!("1001:{pin}")).await.status, 422);
@@ -127,9 +128,16 @@ async fn wrong_guesses_never_lock_out_a_generated_code() {
         let page = browser.submit(&form, &path, &[("code", &format!("AAAA-BBBB-CCCC-{guess}"))]).await;
         assert_eq!(page.status, if guess < 10 { 422 } else { 429 });
     }
+    let mut is_limited = false;
+    for code in 2_000..2_070 {
+        is_limited |= look_up(&show, &format!("{code}:77")).await.status == 429;
+    }
+    assert!(is_limited);
     assert_eq!(look_up(&show, "1002:77").await.status, 200, "others on the network are not affected");
-    for guess in 15..60 {
-        assert_eq!(look_up(&show, &format!("AAAA-BBBB-CCCC-{guess}")).await.status, 422);
+
+    // Trying one PIN on many real cards is the only way to the network's hourly limit.
+    for code in 1_003..1_058 {
+        assert!(look_up(&show, &format!("{code}:11")).await.status.is_client_error());
     }
     look_up(&show, "1002:77").await.assert_problem(429, "gift-card-guesses");
     let page = browser.submit(&form, &path, &[("code", text(&card, "code"))]).await;

@@ -47,6 +47,8 @@ pub(super) enum Guesser {
     Everybody(PerformanceId),
     /// A network that enters gift cards at a venue, or all exempt ones.
     CardNetwork(u32, Option<ClientNetwork>),
+    /// The same, for the PINs of cards that exist.
+    CardPinNetwork(u32, Option<ClientNetwork>),
     /// A browser or account that enters gift cards.
     CardVisitor(u128),
     /// All clients that enter a PIN for a venue's card, by the hash of its code.

@@ -1,11 +1,14 @@
 //! Checks the codes that buyers enter as `CODE` or `CODE:PIN`, and limits wrong guesses. Runs on the venue's leader.
 //!
-//! A generated code cannot be guessed, so a correct one works even from a network that has reached its limit. Any other
-//! code is then rejected, whether it is correct or not.
+//! A limit protects a secret only if it also rejects the correct entry, so each card is subject only to the limits
+//! that it needs. A generated code needs none. A card with a PIN needs those on wrong PINs, which made-up codes do not
+//! reach. Only the remaining cards wait for a network's limit on wrong codes, which ends within a minute.
 
 use std::time::Duration;
 
-use marquee_ledger::cards::{CardCredential, CardRefusal, CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
+use marquee_ledger::cards::{
+    CardCode, CardCredential, CardRefusal, CardSplit, CardState, MAX_CARDS_PER_PAYMENT,
+};
 use marquee_ledger::promo_codes::code_key;
 use marquee_ledger::{Currency, Hold, VenueId};
 use marquee_payments::stripe;
@@ -16,11 +19,15 @@ use crate::selling::baskets::basket_problem;
 use crate::selling::code_guesses::Guesser;
 use crate::{Problem, RequestContext, kinds};
 
-const WINDOW_MS: u64 = 3_600_000;
-/// Wrong entries per browser or account. A visitor at this limit no longer counts toward that of the network.
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MS: u64 = 3_600_000;
+/// Wrong entries per hour from a browser or account. A visitor at this limit no longer counts toward that of the network.
 const VISITOR_LIMIT: usize = 10;
-const NETWORK_LIMIT: usize = 60;
-/// Wrong PINs for one code, from all clients together.
+/// Wrong entries per minute from a network.
+const NETWORK_LIMIT: usize = 20;
+/// Wrong PINs per hour from a network, for cards that exist. It stops trying one PIN on many cards.
+const NETWORK_PIN_LIMIT: usize = 60;
+/// Wrong PINs per hour for one code, from all clients together.
 const PIN_LIMIT: usize = 5;
 
 /// Returns a card for its holder, whatever its status.
@@ -91,24 +98,52 @@ fn try_card(
     }
     let credential = code.credential(pin);
     let now_ms = context.replica().now_ms();
-    let found = read_ledger(context.replica(), |ledger| ledger.find_card(venue, &credential, true, now_ms))?;
+    let find = |tried: &CardCredential, is_online: bool| {
+        read_ledger(context.replica(), |ledger| ledger.find_card(venue, tried, is_online, now_ms))
+    };
+    let found = find(&credential, true)?;
     if found.as_ref().is_ok_and(|state| state.card.code().is_some()) {
         return Ok((credential, found));
     }
-    let network = context.network.map(|network| network.ipv6_site_range().map_or(network, |site| site.0));
-    let mut limits = vec![(Guesser::CardNetwork(venue, network), NETWORK_LIMIT)];
-    // An API key acts for many buyers.
-    let account = context.claims.filter(|claims| !claims.is_api_key()).map(|claims| claims.account.0);
-    limits.extend(account.or(context.guest).map(|visitor| (Guesser::CardVisitor(visitor), VISITOR_LIMIT)));
-    if has_pin {
-        limits.push((Guesser::CardPin(venue, code_key(&code.reveal())), PIN_LIMIT));
-    }
+    let is_pin_checked =
+        has_pin && find(&credential, false)?.is_ok() && find(&code.credential(""), true)?.is_err();
     // Truncating the key keeps 64 bits of a hash.
     let wrong = matches!(found, Err(CardRefusal::Unknown)).then(|| code_key(entered) as u64);
-    match context.selling().0.guesses.admit_within(&limits, wrong, WINDOW_MS, now_ms) {
-        Ok(()) => Ok((credential, found)),
-        Err(wait_ms) => {
-            Err(Problem::new(kinds::GIFT_CARD_GUESSES).retry_after(Duration::from_millis(wait_ms)))
-        }
+    limit_guesses(context, venue, has_pin.then_some(&code), is_pin_checked, wrong).map_err(|wait_ms| {
+        Problem::new(kinds::GIFT_CARD_GUESSES).retry_after(Duration::from_millis(wait_ms))
+    })?;
+    Ok((credential, found))
+}
+
+/// Counts the hash of a `wrong` entry. At a limit, returns the milliseconds to wait.
+fn limit_guesses(
+    context: &RequestContext,
+    venue: u32,
+    code_with_pin: Option<&CardCode>,
+    is_pin_checked: bool,
+    wrong: Option<u64>,
+) -> Result<(), u64> {
+    let guesses = &context.selling().0.guesses;
+    let now_ms = context.replica().now_ms();
+    let network = context.network.map(|network| network.ipv6_site_range().map_or(network, |site| site.0));
+    // An API key acts for many buyers.
+    let account = context.claims.filter(|claims| !claims.is_api_key()).map(|claims| claims.account.0);
+    let mut hourly = Vec::new();
+    hourly.extend(account.or(context.guest).map(|visitor| (Guesser::CardVisitor(visitor), VISITOR_LIMIT)));
+    hourly.extend(code_with_pin.map(|code| (Guesser::CardPin(venue, code_key(&code.reveal())), PIN_LIMIT)));
+    guesses.admit_within(&hourly, None, HOUR_MS, now_ms)?;
+    if code_with_pin.is_some() {
+        let pins = [(Guesser::CardPinNetwork(venue, network), NETWORK_PIN_LIMIT)];
+        guesses.admit_within(&pins, wrong.filter(|_hash| is_pin_checked), HOUR_MS, now_ms)?;
     }
+    let paced = guesses.admit_within(
+        &[(Guesser::CardNetwork(venue, network), NETWORK_LIMIT)],
+        wrong,
+        MINUTE_MS,
+        now_ms,
+    );
+    if is_pin_checked || paced.is_ok() {
+        guesses.admit_within(&hourly, wrong, HOUR_MS, now_ms)?;
+    }
+    if is_pin_checked && wrong.is_none() { Ok(()) } else { paced }
 }
