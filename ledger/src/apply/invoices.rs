@@ -105,7 +105,17 @@ impl LedgerEntry<'_> {
         };
         let due_at_ms = document.payment.due_at_ms.unwrap_or(self.at.now_ms);
         let due_utc_offset_s = self.utc_offset_s(order, document, due_at_ms)?;
-        Ok(DocumentDetails { tenders: self.billed_tenders(order)?, paid_at, due_utc_offset_s, ..details })
+        let card_part = commerce::read_purchase(&*self.tables.offices, &payer)?.and_then(|purchase| {
+            let paid = purchase.paid_by_cards(payer.id);
+            (paid > 0).then(|| (paid, paid + purchase.amount_due(&payer)))
+        });
+        Ok(DocumentDetails {
+            tenders: self.billed_tenders(order)?,
+            paid_at,
+            due_utc_offset_s,
+            card_part,
+            ..details
+        })
     }
 
     /// Issues the first document, or lists it as waiting. A request's own billing address is not stored, so such a request

@@ -95,6 +95,10 @@ pub struct DocumentDetails {
     pub paid_at: Option<(u64, i32)>,
     /// The venue's UTC offset at the due date, in seconds.
     pub due_utc_offset_s: i32,
+    /// The amount that gift cards and passes paid, and the whole payment, which can include a basket's other orders.
+    #[stored(since = 20)]
+    #[serde(default)]
+    pub card_part: Option<(i64, i64)>,
 }
 
 impl InvoiceRequest {

@@ -202,6 +202,14 @@ fn payment_lines(texts: Texts, document: &Document, details: Option<&DocumentDet
         methods.push(texts.word("invoicing-method", payment.method.as_str()));
     }
     let mut lines = vec![Rule, labeled(texts, "payment", methods.join(", "))];
+    if let Some((paid, whole)) = details.and_then(|details| details.card_part) {
+        let paid = texts.money(paid, document.currency);
+        lines.push(Text(if whole == document.total() {
+            texts.with("cards-paid", "amount", paid)
+        } else {
+            texts.with2("cards-paid-of", "amount", paid, "total", texts.money(whole, document.currency))
+        }));
+    }
     if let Some((at_ms, offset_s)) = details.and_then(|details| details.paid_at) {
         lines.push(labeled(texts, "invoicing-paid", local_time(texts, at_ms, offset_s).date));
     }
@@ -336,6 +344,7 @@ mod tests {
         details.taxes = vec![combined, exempt];
         details.note = "Cash accounting".to_owned();
         details.tenders = vec![Tender::Cash];
+        details.card_part = Some((2_000, 13_498));
         details.paid_at = Some((unix_ms("2026-10-01T22:30:00Z"), SUMMER_OFFSET_S));
         details.due_utc_offset_s = SUMMER_OFFSET_S;
         details
@@ -394,6 +403,7 @@ mod tests {
             "9.975% QST | $9.98",
             "Total | $134.98",
             "Payment | Cash",
+            "$20.00 paid by gift card or pass",
             "Date of payment | Friday, October 2, 2026",
             "Amount due | $50.00",
             "Due date | Wednesday, June 2, 2027",

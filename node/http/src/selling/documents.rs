@@ -74,7 +74,7 @@ struct BillingDocumentBody {
     #[schema(example = "online")]
     payment_method: &'static str,
     /// The tenders that had paid for the order, including exchanged tickets: `gateway`, `cash`, `terminal`, `bank`,
-    /// `reseller` or `invoice`. Empty for a document from release `a98196b` or earlier.
+    /// `reseller`, `invoice` or `gift_card`. Empty for a document from release `a98196b` or earlier.
     tenders: Vec<&'static str>,
     /// Time of the order's latest payment before the document was issued, or null.
     paid_at: Option<String>,

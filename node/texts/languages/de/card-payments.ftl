@@ -63,3 +63,4 @@ cards-credit-given = Sie haben { $amount } Guthaben bei { $venue }.
 cards-credit-code = Lösen Sie den Code { $code } wie einen Gutschein ein, online oder an der Kasse.
 invoicing-tender-gift-card = Gutschein oder Mehrfachkarte
 cards-exchange-paid = Davon stammen { $amount } von einem Gutschein.
+cards-paid-of = Von der Zahlung über { $total } für diesen Einkauf entfielen { $amount } auf Gutscheine oder Mehrfachkarten.

@@ -63,3 +63,4 @@ cards-credit-given = You have { $amount } in credit at { $venue }.
 cards-credit-code = Use the code { $code } like a gift card, online or at the box office.
 invoicing-tender-gift-card = Gift card or pass
 cards-exchange-paid = Of that, { $amount } came from a gift card.
+cards-paid-of = Gift cards or passes covered { $amount } of this purchase’s payment of { $total }.

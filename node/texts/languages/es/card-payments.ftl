@@ -63,3 +63,4 @@ cards-credit-given = Tiene { $amount } de saldo a favor en { $venue }.
 cards-credit-code = Use el código { $code } como una tarjeta regalo, en línea o en taquilla.
 invoicing-tender-gift-card = Tarjeta regalo o bono
 cards-exchange-paid = De ese importe, { $amount } proceden de una tarjeta regalo.
+cards-paid-of = Del pago de { $total } de esta compra, { $amount } se abonaron con tarjetas regalo o bonos.
