@@ -196,6 +196,7 @@ async fn only_the_buyer_gets_the_code_of_credit() {
     let canceled = manage(&show, &format!("/v1/bookings/{id}/cancellation"), &body).await;
     assert_eq!(canceled.status, 200, "{canceled:?}");
     let email = wait_for_email(&catcher, "ada@example.com", "Booking updated: Harbour Lights").await;
+    assert!(email.contains("$20.00 goes back to gift card"), "{email}");
     let code = &email.split_once("Use the code ").unwrap().1[..19];
     assert_eq!(look_up(&show, code).await.json()["balance"], 2_500);
     assert_eq!(look_up(&show, text(&card, "code")).await.json()["balance"], 2_000);

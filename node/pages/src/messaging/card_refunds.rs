@@ -22,12 +22,17 @@ impl CardRefundTexts {
     }
 }
 
-/// Returns the notice's refund if it may have gone to a card.
+/// Returns the notice's refund if it, or another part of the same change, may have gone to a card.
 pub(super) fn possible_card_refund(order: &Order, notice: OrderNotice) -> Option<RefundId> {
-    let (OrderNotice::Cancelled { refund: Some(refund) } | OrderNotice::Refunded { refund }) = notice else {
+    let (OrderNotice::Cancelled { refund: Some(refund) }
+    | OrderNotice::Refunded { refund }
+    | OrderNotice::RefundSent { refund }) = notice
+    else {
         return None;
     };
-    (order.refunds.get(usize::from(refund.0))?.status == RefundStatus::PaidOtherwise).then_some(refund)
+    let at_ms = order.refunds.get(usize::from(refund.0))?.requested_at_ms;
+    let mut parts = order.refunds.iter().filter(|part| part.requested_at_ms == at_ms);
+    parts.any(|part| part.status == RefundStatus::PaidOtherwise).then_some(refund)
 }
 
 impl MessageComposer {

@@ -392,7 +392,7 @@ impl MessageComposer {
             None => CardRefundTexts::default(),
         };
         let orders = purchase.map_or_else(Vec::new, |purchase| purchase.orders);
-        if is_stated_elsewhere(&order, notice, &orders) {
+        if is_stated_elsewhere(&order, notice, &orders, &cards) {
             return Ok(None);
         }
         let bank = order.transfer_due().and_then(|_due| self.0.selling.bank_details(order.performance));

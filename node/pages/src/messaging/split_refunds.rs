@@ -5,12 +5,12 @@
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::history::{Actor, OrderAction};
 use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::{Refund, RefundId};
+use marquee_ledger::order::{Refund, RefundId, RefundStatus};
 use marquee_ledger::{BookingNumber, Order};
 use marquee_services::selling::order_history::sum;
 use marquee_texts::Texts;
 
-use crate::messaging::card_refunds::CardRefundTexts;
+use crate::messaging::card_refunds::{CardRefundTexts, possible_card_refund};
 use crate::messaging::refund_text::describe_refund;
 
 /// A refund from the payment of another order.
@@ -20,7 +20,7 @@ struct RefundPart<'o> {
     refund: &'o Refund,
 }
 
-/// Describes a cancellation's refunds from the other `orders` of the purchase, and the sum of all its refunds.
+/// Describes a change's further refunds to cards and from the other `orders` of the purchase, and the sum of all.
 pub(super) fn describe_other_refunds(
     texts: Texts,
     order: &Order,
@@ -28,11 +28,23 @@ pub(super) fn describe_other_refunds(
     orders: &[Order],
     cards: &CardRefundTexts,
 ) -> Vec<String> {
-    let OrderNotice::Cancelled { refund } = notice else { return Vec::new() };
+    let refund = if let OrderNotice::Cancelled { refund } = notice {
+        refund
+    } else {
+        possible_card_refund(order, notice)
+    };
     let own = refund.and_then(|id| order.refunds.get(usize::from(id.0)));
     let (mut paragraphs, mut amounts) = (Vec::new(), Vec::<i64>::new());
     amounts.extend(own.map(|own| own.amount));
-    for RefundPart { payer, id, refund } in other_refunds(order, own, orders) {
+    if let Some((_main, parts)) =
+        refund.and_then(|id| card_parts(order, id, orders, cards)).filter(|found| Some(found.0) == refund)
+    {
+        paragraphs.extend(parts.iter().filter_map(|id| cards.get(order.id, *id)));
+        amounts.extend(parts.iter().map(|id| order.refunds[usize::from(id.0)].amount));
+    }
+    let is_cancellation = matches!(notice, OrderNotice::Cancelled { .. });
+    let others = if is_cancellation { other_refunds(order, own, orders) } else { Vec::new() };
+    for RefundPart { payer, id, refund } in others {
         let Some(text) = cards.get(payer.id, id).or_else(|| describe_refund(texts, payer, id)) else {
             continue;
         };
@@ -50,9 +62,41 @@ pub(super) fn describe_other_refunds(
     paragraphs
 }
 
-/// Returns whether the notice is about a refund that the cancellation e-mail of another order states.
-pub(super) fn is_stated_elsewhere(payer: &Order, notice: OrderNotice, orders: &[Order]) -> bool {
+/// Returns whether the notice is about a refund that another e-mail states.
+pub(super) fn is_stated_elsewhere(
+    payer: &Order,
+    notice: OrderNotice,
+    orders: &[Order],
+    cards: &CardRefundTexts,
+) -> bool {
     let OrderNotice::Refunded { refund } = notice else { return false };
+    is_for_other_order(payer, refund, orders)
+        || card_parts(payer, refund, orders, cards).is_some_and(|(_main, parts)| parts.contains(&refund))
+}
+
+/// Returns the main refund of the change that granted `id`, and the refunds to cards that its e-mail also states.
+/// As in the notice of a cancellation, the main one is the money, or else the last card's part.
+fn card_parts(
+    order: &Order,
+    id: RefundId,
+    orders: &[Order],
+    cards: &CardRefundTexts,
+) -> Option<(RefundId, Vec<RefundId>)> {
+    let at_ms = order.refunds.get(usize::from(id.0))?.requested_at_ms;
+    let (mut parts, money): (Vec<RefundId>, Vec<RefundId>) = (0..=u16::MAX)
+        .zip(&order.refunds)
+        .filter(|(_index, refund)| {
+            refund.requested_at_ms == at_ms && !matches!(refund.status, RefundStatus::AtGateway { .. })
+        })
+        .map(|(index, _refund)| RefundId(index))
+        .filter(|part| !is_for_other_order(order, *part, orders))
+        .partition(|part| cards.get(order.id, *part).is_some());
+    let main = money.first().copied().or_else(|| parts.pop())?;
+    Some((main, parts))
+}
+
+/// Returns whether the cancellation e-mail of another order states the refund.
+fn is_for_other_order(payer: &Order, refund: RefundId, orders: &[Order]) -> bool {
     let Some(refund) = payer.refunds.get(usize::from(refund.0)) else { return false };
     let is_same = |part: &RefundPart<'_>| {
         (part.payer.id, part.refund.requested_at_ms, part.refund.amount)
