@@ -149,9 +149,6 @@ async fn wrong_guesses_are_limited_without_locking_out_the_network() {
 #[tokio::test]
 async fn the_checkout_charges_only_the_rest_that_it_showed() {
     let show = Box::pin(SalesFixture::open()).await;
-    let file = "Code;PIN;Visits left;Value per visit;Per performance\n20002000;77;10;8,00;1\n";
-    assert_eq!(import(&show, "", file).await.status, 200);
-    let card = issue(&show, 6_000).await;
     let seats = format!("/performances/{}", show.performance);
     let other = show.hold(&[0]).await;
     let mut browser = Browser::new(&show.house);
@@ -159,6 +156,10 @@ async fn the_checkout_charges_only_the_rest_that_it_showed() {
     let held = browser.submit(&page, &format!("{seats}/hold"), &[("quantity", "2")]).await;
     let checkout = held.header("location");
     let changes = format!("{checkout}/changes");
+    assert!(!body_text(&browser.follow(&held).await).contains("card-box"), "the venue has no cards yet");
+    let file = "Code;PIN;Visits left;Value per visit;Per performance\n20002000;77;10;8,00;1\n";
+    assert_eq!(import(&show, "", file).await.status, 200);
+    let card = issue(&show, 6_000).await;
     let page = browser.follow(&held).await;
     let page = submit_cards(&mut browser, &page, &changes, &[("card_code", "20002000")]).await;
     assert_shows(&page, 200, &["needs a PIN", "$90.00"]);

@@ -6,7 +6,8 @@ use marquee_http::Problem;
 use marquee_http::selling::card_text::card_label;
 use marquee_http::web::cookies;
 use marquee_ledger::cards::{CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
-use marquee_ledger::{Hold, HoldId, levels};
+use marquee_ledger::{Hold, HoldId, VenueId, levels};
+use marquee_services::office::read_ledger;
 use marquee_services::selling::gift_cards::{card_balance, quote_cards};
 use marquee_texts::Texts;
 
@@ -60,6 +61,13 @@ pub(super) fn remembered_cards<'h>(headers: &'h HeaderMap, basket: &Basket) -> O
     parse_holds(holds).into_iter().any(|hold| basket.line(hold).is_some()).then_some(applied)
 }
 
+/// Returns whether the venue sells cards, or has issued or imported one.
+fn has_cards(page_context: &PageContext, venue: VenueId) -> Result<bool, Problem> {
+    let replica = &page_context.app.replica;
+    let has_products = replica.catalog_cache().read().card_products(venue).next().is_some();
+    Ok(has_products || !read_ledger(replica, |ledger| ledger.cards(venue.partition(), None, 1))?.is_empty())
+}
+
 fn cookie_name(hold: HoldId) -> String {
     format!("{}{}", cookies::GIFT_CARDS_PREFIX, hold.partition())
 }
@@ -88,7 +96,8 @@ impl CardsView {
     ) -> Result<Self, Problem> {
         let mut view = Self {
             is_offered: page_context.app.replica.feature_level() >= levels::CARDS
-                && basket.lines.iter().any(|line| !line.details.is_undated() && line.hold.amount_due() > 0),
+                && basket.lines.iter().any(|line| !line.details.is_undated() && line.hold.amount_due() > 0)
+                && has_cards(page_context, basket.first().details.performance.venue)?,
             rest: priced.iter().map(Hold::amount_due).sum(),
             ..Self::default()
         };
