@@ -218,8 +218,10 @@ async fn staff_issue_find_and_block_a_card_while_refunds_are_frozen() {
     let mut staff = organizer_browser(&show.house);
     let path = format!("/organizer/venues/{}/gift-cards/new", venue(&show));
     let page = staff.get(&path).await;
-    let issued =
-        staff.submit(&page, &path, &[("amount", "25"), ("currency", "USD"), ("reason", "Raffle")]).await;
+    let issued = staff
+        .submit(&page, &path, &[("amount", "5"), ("visits", "5"), ("currency", "USD"), ("reason", "Raffle")])
+        .await;
+    assert_shows(&issued, 200, &["5 visits", "data:application/pdf;base64,JVBER"]);
     let code = &body_text(&issued).split_once("data-testid=\"new-code\">").unwrap().1[..19];
     let path = format!("/organizer/gift-cards/{}", text(&look_up(&show, code).await.json(), "id"));
     let list = staff.get("/organizer/gift-cards").await;

@@ -70,7 +70,7 @@ struct GiftCardEntry {
     reason: String,
 }
 
-/// A gift card to issue.
+/// A gift card or pass to issue.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct GiftCardForm {
@@ -79,8 +79,12 @@ struct GiftCardForm {
     venue_id: VenueId,
     /// ISO 4217 code.
     currency: String,
-    /// The balance in minor units.
+    /// The balance in minor units. For a pass, the value of one visit.
     amount: i64,
+    /// Makes the card a pass with this many visits, which cover any ticket price.
+    visits: Option<u16>,
+    /// The most visits of a pass for one performance. Defaults to all.
+    visits_per_performance: Option<u16>,
     /// The reason, for the card's history.
     reason: String,
     /// The last valid day at the venue, or a time. By default, the card does not expire.
@@ -105,7 +109,7 @@ struct GiftCardLookup {
     code: String,
 }
 
-/// Issue a gift card
+/// Issue a gift card or pass
 ///
 /// Nobody pays for the card, so it is booked as the seller's expense. Its code cannot be read again.
 #[utoipa::path(
@@ -124,6 +128,9 @@ async fn issue_card(
     let expiry = form.expires_at.map(|text| datetime::parse_end_ms(&text, &zone)).transpose();
     let mut terms = CardTerms::new(parse_currency(&form.currency)?, form.amount);
     terms.expires_at_ms = expiry.map_err(|detail| Problem::invalid("/expires_at", &detail))?;
+    if let Some(visits) = form.visits {
+        terms = gift_cards::with_visits(terms, visits, form.visits_per_performance)?;
+    }
     let state = cards.issue(&context, key.key(), terms, &form.reason).await?;
     Ok((StatusCode::CREATED, axum::Json(GiftCard::with_code(&state))))
 }

@@ -1,24 +1,24 @@
-//! The gift cards and passes of a booking, as its page and its PDF show them.
+//! Gift cards and passes as a booking's page and their PDFs show them.
 
 use axum::response::Response;
 use marquee_cluster::queries::card_sales::{CardSale, CardSalesQuery};
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_formats::calendar::format_street_address;
-use marquee_ledger::cards::{Card, CardStatus};
+use marquee_ledger::cards::{Card, CardOrigin, CardStatus};
 use marquee_ledger::{Order, OrderId, OrganizationId};
 use marquee_print::gift_card::{PrintableCard, render_cards_pdf};
 use marquee_services::RequestContext;
 use marquee_services::branding::Branding;
 use marquee_services::organizations::storefronts::Shop;
-use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
 use marquee_services::selling::use_cases::load_authorized_order;
+use marquee_state::catalog::entity::Venue;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
-use super::ticket_pdf::{named_pdf_response, printable_seller, run_render_job};
-use crate::api::display_text::test_sale_notice;
+use super::ticket_pdf::{branded_seller, named_pdf_response, printable_seller, run_render_job};
+use crate::api::display_text::{format_legal_details, test_sale_notice};
 use crate::{App, Problem, kinds};
 
 /// The name of the PDF file.
@@ -40,7 +40,9 @@ pub fn describe_cards(
         let is_buyer = role == OrderRole::Buyer
             && caller.token.is_none_or(|token| !app.selling.is_member_link(order, token));
         for (index, (state, ticket)) in cards.iter().zip(&order.tickets).enumerate() {
-            let mut card = describe_card(app, texts, &details, &state.card, ticket.place.price);
+            let seller = OrganizationId::from_owner(details.event.stamp.owner);
+            let mut card = describe_card(app, texts, &details.venue, seller, &state.card, ticket.place.price);
+            card.name.clone_from(&details.event.facts.title);
             card.message.clone_from(message);
             if matches!(state.status, CardStatus::Active | CardStatus::Empty | CardStatus::Pending)
                 && is_buyer
@@ -118,6 +120,29 @@ pub async fn render_sold_cards(
     run_render_job(move || render_cards_pdf(&cards, &seller, texts.language().tag())).await.map(Some)
 }
 
+/// Renders a card with its balance and code, for the staff who have just created that code.
+///
+/// # Errors
+/// If the card has no generated code, or rendering fails.
+#[compile_once]
+pub async fn render_issued_card(app: &App, card: &Card, texts: Texts) -> Result<Vec<u8>, Problem> {
+    let venue = app.replica.catalog_cache().read().venue_by_number(card.id.partition()).cloned();
+    let (Some(venue), Some(seller), Some(code)) = (venue, card.seller, card.code()) else {
+        return Err(Problem::not_found("card"));
+    };
+    let mut printed = describe_card(app, texts, &venue, seller, card, card.balance);
+    printed.name =
+        texts.t(if card.pass.is_some() { "card-sale-pass" } else { "card-sale-gift-card" }).into_owned();
+    printed.code = code.reveal();
+    if app.is_test_mode() && card.origin != CardOrigin::Imported {
+        printed.issuer = format!("{} · {}", texts.t("test-mode-sale"), printed.issuer);
+    }
+    let legal =
+        app.selling.brand(seller).map(|brand| format_legal_details(texts, &brand)).unwrap_or_default();
+    let seller = branded_seller(app, Branding::for_seller(&app.selling, seller), legal).await;
+    run_render_job(move || render_cards_pdf(&[printed], &seller, texts.language().tag())).await
+}
+
 /// Responds with the PDF of a booking's cards.
 ///
 /// # Errors
@@ -138,18 +163,19 @@ pub async fn cards_pdf_response(
 fn describe_card(
     app: &App,
     texts: Texts,
-    details: &PerformanceDetails,
+    venue: &Venue,
+    seller: OrganizationId,
     card: &Card,
     price: i64,
 ) -> PrintableCard {
     let money = |amount: i64| texts.money(amount, card.currency);
-    let venue = &details.venue.facts;
-    let brand = Branding::for_event(&app.selling, &details.event);
-    let shop = Shop::of_seller(&app.replica, OrganizationId::from_owner(details.event.stamp.owner));
+    let zone = app.replica.catalog_cache().read().time_zone(venue.id);
+    let venue = &venue.facts;
+    let brand = Branding::for_seller(&app.selling, seller);
+    let shop = Shop::of_seller(&app.replica, seller);
     let url = shop.canonical_url(&app.replica, &app.shop_url(), &shop.path("/"));
     let mut printed = PrintableCard::default();
     printed.issuer.clone_from(&venue.name);
-    printed.name.clone_from(&details.event.facts.title);
     printed.color = brand.dark_color();
     printed.terms = vec![
         texts.with("card-sale-how-to-pay", "url", url),
@@ -166,7 +192,7 @@ fn describe_card(
     }
     printed.terms.push(match card.expires_at_ms {
         Some(at_ms) => {
-            texts.with("cards-valid-until", "date", texts.format_time(at_ms, &details.zone, 0).text)
+            texts.with("cards-valid-until", "date", texts.format_time(at_ms.saturating_sub(1), &zone, 0).text)
         }
         None => texts.t("cards-no-expiry").into_owned(),
     });

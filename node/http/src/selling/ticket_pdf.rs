@@ -140,14 +140,18 @@ pub(super) async fn printable_seller(
         .selling
         .performance_details_or_draft(order.performance)
         .ok_or_else(|| Problem::not_found("order"))?;
-    let mut seller =
-        PrintableSeller::new(format_legal_seller(texts, &app.selling.legal_seller(&details, Some(order))));
-    if let Some(logo) = Branding::for_event(&app.selling, &details.event).logo
+    let legal = format_legal_seller(texts, &app.selling.legal_seller(&details, Some(order)));
+    Ok(branded_seller(app, Branding::for_event(&app.selling, &details.event), legal).await)
+}
+
+pub(super) async fn branded_seller(app: &App, branding: Branding, legal: String) -> PrintableSeller {
+    let mut seller = PrintableSeller::new(legal);
+    if let Some(logo) = branding.logo
         && let Some(jpeg) = app.pictures.renditions.logo_jpeg(&logo).await
     {
         seller.set_logo(jpeg.to_vec());
     }
-    Ok(seller)
+    seller
 }
 
 /// Runs a rendering job on the blocking pool, with limited concurrency, because rendering is slow.

@@ -5,14 +5,16 @@ use axum::http::Uri;
 use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
+use marquee_formats::numbers::parse_integer;
 use marquee_formats::{card_file, datetime, order_file};
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::cards::{CardCode, CardEntry, CardTerms};
+use marquee_http::selling::sold_cards::render_issued_card;
+use marquee_ledger::cards::{Card, CardEntry, CardTerms};
 use marquee_ledger::commerce::Initiator;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{AccountId, BookingNumber, VenueId};
-use marquee_services::selling::gift_cards::{CardChange, VenueCards, change_card, load_card};
+use marquee_services::selling::gift_cards::{CardChange, VenueCards, change_card, load_card, with_visits};
 use marquee_services::statements::parse_currency;
 use marquee_state::catalog::terms::country_currency;
 use marquee_state::organizations::{Permission, Resource};
@@ -58,6 +60,8 @@ struct CardPage {
     shown: Option<CardView>,
     /// The code that this request created.
     new_code: Option<String>,
+    /// Its PDF in Base64. The page embeds it, so that no URL can return the code again.
+    new_pdf: Option<String>,
     history: Vec<HistoryRow>,
     form: Option<FormView>,
 }
@@ -141,7 +145,7 @@ pub(super) async fn submit_change(
         change_card(&context, posted.idempotency_key(), id, change, &posted.form.get("reason")).await;
     let mut filled = FormState::from_submission(&posted);
     match filled.record_result(changed, first_pointer_segment)? {
-        Some(state) if change == CardChange::Replace => render_card(&organizer, id, state.card.code()).await,
+        Some(state) if change == CardChange::Replace => render_card(&organizer, id, Some(&state.card)).await,
         Some(_state) => Ok(redirect_to(&format!("/organizer/gift-cards/{id}"))),
         None => organizer.show_rejected_form(&filled, &card_page(&organizer, id, &filled).await?),
     }
@@ -150,10 +154,15 @@ pub(super) async fn submit_change(
 async fn render_card(
     organizer: &OrganizerContext,
     id: CardId,
-    new_code: Option<CardCode>,
+    with_new_code: Option<&Card>,
 ) -> Result<Response, Problem> {
     let mut page = card_page(organizer, id, &FormState::from_fields(FormValues::default())).await?;
-    page.new_code = new_code.map(|code| code.reveal());
+    if let Some(card) = with_new_code {
+        page.new_code = card.code().map(|code| code.reveal());
+        // Staff need the code even if its PDF fails.
+        let pdf = render_issued_card(&organizer.page_context.app, card, organizer.localizer.texts()).await;
+        page.new_pdf = pdf.ok().map(|bytes| data_encoding::BASE64.encode(&bytes));
+    }
     organizer.page_context.render(&page)
 }
 
@@ -230,7 +239,7 @@ pub(super) async fn issue_card(
     };
     let mut filled = FormState::from_submission(&posted);
     match filled.record_result(issued, first_pointer_segment)? {
-        Some(state) => render_card(&organizer, state.card.id, state.card.code()).await,
+        Some(state) => render_card(&organizer, state.card.id, Some(&state.card)).await,
         None => organizer.show_rejected_form(&filled, &issue_page(&organizer, id, &filled)?),
     }
 }
@@ -242,7 +251,11 @@ fn parse_terms(fields: &FormValues, zone: &TimeZone) -> Result<CardTerms, Proble
     let expiry = fields.get_non_empty("expires_at").map(|day| datetime::parse_end_ms(&day, zone)).transpose();
     let mut terms = CardTerms::new(currency, amount);
     terms.expires_at_ms = expiry.map_err(|detail| Problem::invalid("/expires_at", &detail))?;
-    Ok(terms)
+    // Zero is rejected with the allowed range.
+    let number =
+        |name: &str| fields.get_non_empty(name).map(|text| parse_integer::<u16>(&text, name).unwrap_or(0));
+    let Some(visits) = number("visits") else { return Ok(terms) };
+    with_visits(terms, visits, number("visits_per_performance"))
 }
 
 fn issue_page(organizer: &OrganizerContext, venue: VenueId, filled: &FormState) -> Result<CardPage, Problem> {
@@ -255,8 +268,18 @@ fn issue_page(organizer: &OrganizerContext, venue: VenueId, filled: &FormState) 
     ];
     let group =
         FieldGroup::new(venue_name(organizer, venue)?, fields).with_hint(localizer.t("cards-issue-hint"));
-    let form =
-        FormView::new(localizer, format!("/organizer/venues/{venue}/gift-cards/new"), vec![group], filled);
+    let visits = vec![
+        Field::number("visits", localizer.t("card-sale-visit-count")),
+        Field::number("visits_per_performance", localizer.t("card-sale-per-performance")),
+    ];
+    let pass = FieldGroup::new(localizer.t("card-sale-pass"), visits)
+        .with_hint(localizer.t("cards-issue-pass-hint"));
+    let form = FormView::new(
+        localizer,
+        format!("/organizer/venues/{venue}/gift-cards/new"),
+        vec![group, pass],
+        filled,
+    );
     let mut page = empty_page(organizer, localizer.t("cards-issue"), filled);
     page.form = Some(form.with_submit_label(localizer.t("cards-issue")));
     Ok(page)
@@ -280,6 +303,7 @@ fn empty_page(organizer: &OrganizerContext, heading: String, filled: &FormState)
         problem: filled.problem_view(),
         shown: None,
         new_code: None,
+        new_pdf: None,
         history: Vec::new(),
         form: None,
     }

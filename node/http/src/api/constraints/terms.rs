@@ -67,6 +67,10 @@ pub(super) fn terms_constraints() -> Vec<(&'static str, Value)> {
             }),
         ),
         (
+            "GiftCardForm",
+            json!({"visits": number_range(1..=VISITS_MAX), "visits_per_performance": number_range(1..=VISITS_MAX)}),
+        ),
+        (
             "CardHoldForm",
             json!({
                 "amount": card_value(), "quantity": number_range(1..=CARDS_PER_ORDER_MAX),

@@ -59,10 +59,10 @@ pub(crate) struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     card_product_id: Option<String>,
     /// Start time of the performance. Null only if the order has a `card_product_id`.
-    #[schema(required)]
+    #[schema(required = true)]
     starts_at: Option<String>,
     /// Start time in the venue's time zone. Null if `starts_at` is.
-    #[schema(required)]
+    #[schema(required = true)]
     local_starts_at: Option<String>,
     /// Time at which the order was placed.
     placed_at: String,

@@ -3,9 +3,10 @@
 use marquee_cluster::audit_notes;
 use marquee_cluster::queries::cards::CardSelection;
 use marquee_compile_once::compile_once;
+use marquee_ledger::card_products::VISITS_MAX;
 use marquee_ledger::cards::{
     CardAction, CardCode, CardCommand, CardEntry, CardState, CardTerms, CreditSource, ImportedCard,
-    MAX_CARDS_PER_IMPORT,
+    MAX_CARDS_PER_IMPORT, PassTerms,
 };
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{
@@ -187,6 +188,26 @@ impl VenueCards {
         command.reason = reason;
         submit(context, key, ExtendedCommand::Card(Box::new(command))).await
     }
+}
+
+/// Turns the terms of a gift card into those of a pass, whose visits are each worth the card's amount.
+///
+/// # Errors
+/// If a number is out of range.
+pub fn with_visits(
+    mut terms: CardTerms,
+    visits: u16,
+    per_performance: Option<u16>,
+) -> Result<CardTerms, Problem> {
+    let per_performance = per_performance.unwrap_or(visits);
+    for (pointer, number) in [("/visits", visits), ("/visits_per_performance", per_performance)] {
+        if !(1..=VISITS_MAX).contains(&number) {
+            return Err(Problem::invalid(pointer, &format!("must be between 1 and {VISITS_MAX}")));
+        }
+    }
+    terms.pass = Some(PassTerms::new(terms.amount, per_performance));
+    terms.amount = terms.amount.saturating_mul(i64::from(visits));
+    Ok(terms)
 }
 
 /// Returns a card and its latest history, newest first.

@@ -14,7 +14,7 @@ use marquee_state::partition::Partition;
 pub(crate) use self::entry::enter_cards;
 pub use self::entry::{card_balance, quote_cards};
 pub(crate) use self::management::refund_to_credit;
-pub use self::management::{CardChange, VenueCards, change_card, load_card};
+pub use self::management::{CardChange, VenueCards, change_card, load_card, with_visits};
 use crate::{Problem, kinds};
 
 /// Parses a typed or scanned code.
