@@ -3,20 +3,22 @@
 
 use std::collections::BTreeMap;
 
+use crate::packed_map::PackedMap;
+
 /// An index of shows by hall and time, with at most one slot per show. An overlap lookup scans only nearby
 /// shows, so its cost does not grow with the length of the season.
 #[derive(Debug, Clone)]
 pub struct HallSchedule<H, S> {
     /// End time, keyed by hall, start time and show.
-    taken: BTreeMap<(H, u64, S), u64>,
-    shows: BTreeMap<S, (H, u64)>,
+    taken: PackedMap<(H, u64, S), u64>,
+    shows: PackedMap<S, (H, u64)>,
     /// Duration of the longest show in each hall. It bounds how far back an overlap search must look.
     longest_ms: BTreeMap<H, u64>,
 }
 
 impl<H, S> Default for HallSchedule<H, S> {
     fn default() -> Self {
-        Self { taken: BTreeMap::new(), shows: BTreeMap::new(), longest_ms: BTreeMap::new() }
+        Self { taken: PackedMap::default(), shows: PackedMap::default(), longest_ms: BTreeMap::new() }
     }
 }
 
@@ -41,14 +43,13 @@ impl<H: Copy + Ord, S: Copy + Ord> HallSchedule<H, S> {
     #[must_use]
     pub fn find_overlap(&self, show: Option<S>, hall: H, from_ms: u64, until_ms: u64) -> Option<S> {
         let longest_ms = self.longest_ms.get(&hall)?;
-        let (_, last) = self.shows.last_key_value().map(|(last, place)| (place, *last))?;
-        let (_, first) = self.shows.first_key_value().map(|(first, place)| (place, *first))?;
+        let (first, last) = (*self.shows.keys().next()?, *self.shows.keys().next_back()?);
         let since_ms = from_ms.saturating_sub(*longest_ms);
         // Back-to-back shows do not overlap.
         let before = until_ms.saturating_sub(1).max(from_ms);
         let around = self.taken.range((hall, since_ms, first)..=(hall, before, last)).rev();
         let mut others = around.filter(|((_hall, _from, other), _until)| Some(*other) != show);
-        others.find(|(_place, until)| **until > from_ms).map(|((_hall, _from, other), _until)| *other)
+        others.find(|(_place, until)| *until > from_ms).map(|((_hall, _from, other), _until)| *other)
     }
 }
 

@@ -106,6 +106,7 @@ pub mod order_extension;
 mod order_progress;
 pub mod order_rows;
 pub mod packages;
+pub mod packed_map;
 pub mod person;
 pub mod placement;
 pub mod plural;
