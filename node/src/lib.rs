@@ -18,6 +18,7 @@
 //! running node.
 
 pub mod backup;
+mod catalog_worker;
 pub mod cli;
 mod compat;
 pub mod control;

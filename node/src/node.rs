@@ -60,6 +60,8 @@ pub struct Node {
     sales_indexing: JoinHandle<Option<()>>,
     /// The task that removes erased data from the database files.
     overwriting: JoinHandle<()>,
+    /// The task that compresses past performances in memory.
+    compaction: JoinHandle<Option<()>>,
 }
 
 impl Node {
@@ -110,6 +112,7 @@ impl Node {
         let _ = self.forecasting.await;
         let _ = self.sales_indexing.await;
         let _ = self.overwriting.await;
+        let _ = self.compaction.await;
         self.groups.close().await;
         if let Some(net) = &self.net {
             net.close().await;

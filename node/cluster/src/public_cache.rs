@@ -15,6 +15,7 @@
 pub mod offline_copy;
 #[cfg(test)]
 mod tests;
+mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -38,6 +39,7 @@ use serde::Serialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use tokio::sync::watch;
 
+use self::versions::{CachedVersion, CachedVersions};
 use crate::waiting_room::{RoomBoard, StatusUpdate};
 
 /// How long the feed keeps a sign-out after the session's last access token has expired. The margin covers
@@ -88,7 +90,7 @@ pub struct PublicCache {
     copy: Arc<CatalogCache>,
     views: Arc<SharedDirectoryView>,
     revocations: Arc<Revocations>,
-    taken: Mutex<BTreeMap<FeedKey, CachedVersion>>,
+    taken: Mutex<CachedVersions>,
     /// Counts the updates of `taken` that can affect the offline copy. It increases before an update becomes visible.
     updates: AtomicU64,
     free: RwLock<BTreeMap<PerformanceId, SeatAvailability>>,
@@ -131,13 +133,6 @@ pub struct ReplicaOpened {
 #[derive(Serialize, serde::Deserialize)]
 struct DraftEnvelope {
     draft: Arc<catalog::Event>,
-}
-
-#[derive(Clone, Copy)]
-struct CachedVersion {
-    version: FeedVersion,
-    group: GroupId,
-    is_gone: bool,
 }
 
 impl PublicCache {
@@ -252,9 +247,10 @@ impl PublicCache {
         // are on their way.
         let ours: Vec<FeedKey> = {
             let taken = self.taken.lock();
-            let ours =
-                taken.iter().filter(|(key, taken)| taken.group == group && belongs_to_venues(key, &away));
-            ours.map(|(key, _taken)| key.clone()).collect()
+            taken
+                .keys_where(|cached| cached.group == group)
+                .filter(|key| belongs_to_venues(key, &away))
+                .collect()
         };
         state.kept.extend(ours.into_iter().filter(|key| {
             feed.object(key).is_some_and(|object| object.group == group && object.body.is_some())
@@ -338,7 +334,7 @@ impl PublicCache {
     fn apply_newer(
         &self,
         group: GroupId,
-        changes: Vec<(FeedKey, FeedVersion, PublicChange)>,
+        changes: impl IntoIterator<Item = (FeedKey, FeedVersion, PublicChange)>,
         extensions: &PublicExtensions,
         or_equal: bool,
     ) {
@@ -406,29 +402,25 @@ impl ChangePublisher for PublicCache {
 
     fn opened_extended(&self, group: GroupId, opened: PublicSnapshot, extensions: &PublicExtensions) {
         let PublicSnapshot { index, stamp, all, away } = opened;
-        let versioned = |change: PublicChange| Some((key_for_change(&change)?, feed_version(stamp), change));
-        let mut changes: Vec<_> = all.into_iter().filter_map(versioned).collect();
-        changes.retain(|(key, ..)| self.may_publish(group, key));
+        let version = feed_version(stamp);
+        let key_of =
+            |change: &PublicChange| key_for_change(change).filter(|key| self.may_publish(group, key));
         // Objects that the group no longer has were deleted while this node was not following it.
-        let gone: Vec<FeedKey> = {
-            let here: BTreeSet<_> = changes.iter().map(|(key, ..)| key.clone()).collect();
-            let taken = self.taken.lock();
-            let ours = taken.iter().filter(|(_, taken)| taken.group == group && !taken.is_gone);
-            let gone = ours.filter(|(key, taken)| {
-                key.kind != kind::SEAT_MAP
-                    && taken.version < feed_version(stamp)
-                    && !here.contains(*key)
-                    // A moved venue is published by its new group, whose stamps may be lower than this
-                    // group's.
-                    && !belongs_to_venues(key, &away)
-            });
-            gone.map(|(key, _)| key.clone()).collect()
-        };
-        changes.extend(gone.into_iter().filter_map(|key| {
-            let change = decode_change(&key, None)?;
-            Some((key, feed_version(stamp), change))
-        }));
-        self.apply_newer(group, changes, extensions, true);
+        let mut gone: BTreeSet<FeedKey> = self
+            .taken
+            .lock()
+            .keys_where(|cached| cached.group == group && !cached.is_gone && cached.version < version)
+            // A moved venue is published by its new group, whose stamps may be lower than this group's.
+            .filter(|key| key.kind != kind::SEAT_MAP && !belongs_to_venues(key, &away))
+            .collect();
+        for key in all.iter().filter_map(key_of) {
+            gone.remove(&key);
+        }
+        let stored = all.into_iter().filter_map(|change| Some((key_of(&change)?, version, change)));
+        let deleted =
+            gone.into_iter().filter_map(|key| decode_change(&key, None).map(|change| (key, version, change)));
+        // Deletions come first, because a new record may have the external key of a deleted one.
+        self.apply_newer(group, deleted.chain(stored), extensions, true);
         if let Some(feed) = self.feed.get() {
             feed.mark_state_replaced(group);
         }
@@ -603,17 +595,16 @@ fn dedup_keep_last(
 }
 
 /// Forgets the objects of a group that was written off, and returns the changes that delete them.
-fn forget_group(taken: &mut BTreeMap<FeedKey, CachedVersion>, group: GroupId) -> Vec<catalog::Change> {
+fn forget_group(taken: &mut CachedVersions, group: GroupId) -> Vec<catalog::Change> {
     let mut deletions = Vec::new();
-    taken.retain(|key, cached| {
-        if cached.group == group
-            && !cached.is_gone
-            && let Some(PublicChange::Catalog(deletion)) = decode_change(key, None)
+    let keys: Vec<FeedKey> = taken.keys_where(|cached| cached.group == group).collect();
+    for key in keys {
+        if taken.remove(&key).is_some_and(|cached| !cached.is_gone)
+            && let Some(PublicChange::Catalog(deletion)) = decode_change(&key, None)
         {
             deletions.push(deletion);
         }
-        cached.group != group
-    });
+    }
     deletions
 }
 

@@ -59,6 +59,7 @@ use super::workers::{
 };
 use super::{Node, OpenError};
 use crate::backup::serve_group_copies;
+use crate::catalog_worker::run_catalog_compaction;
 use crate::forecast_worker::run_forecast_worker;
 use crate::go_live::check_start;
 use crate::groups::{GroupManager, GroupResources};
@@ -346,6 +347,10 @@ impl Node {
         let forecasting = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(forecasting));
         let sales_indexing = Box::pin(run_sales_index_worker(front.app.clone()));
         let sales_indexing = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(sales_indexing));
+        let replica = front.app.replica.clone();
+        let compaction =
+            run_supervised(&front.app, "catalog-compaction", move || run_catalog_compaction(replica.clone()));
+        let compaction = tokio::spawn(shared.stopping.clone().run_until_cancelled_owned(compaction));
         let overwriting = tokio::spawn(run_overwrite_worker(front.app.clone(), groups.store().clone()));
         Ok(Self {
             front,
@@ -361,6 +366,7 @@ impl Node {
             forecasting,
             sales_indexing,
             overwriting,
+            compaction,
         })
     }
 }

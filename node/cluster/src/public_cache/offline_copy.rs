@@ -267,7 +267,8 @@ impl OfflineCopy {
         {
             return keys.clone();
         }
-        let keys: BTreeSet<FeedKey> = cached.keys().filter(|key| is_in_scope(key, venues)).cloned().collect();
+        let keys: BTreeSet<FeedKey> =
+            cached.keys_where(|_any| true).filter(|key| is_in_scope(key, venues)).collect();
         *scope = Some((venues.clone(), keys.clone()));
         keys
     }

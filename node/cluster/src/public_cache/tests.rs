@@ -88,6 +88,59 @@ fn moved_venue_is_not_treated_as_deleted() {
     assert!(copy.read().venue(id).is_none());
 }
 
+fn past_performance(id: u128, key: u128) -> PublicChange {
+    use catalog::entity::{HoldTimeouts, Performance, Schedule, TermsOfSale};
+    use marquee_ledger::terms::{PerformanceStatus, RefundPolicy};
+
+    PublicChange::Catalog(catalog::Change::Performance(Arc::new(Performance {
+        id: PerformanceId(id),
+        stamp: EntityMetadata {
+            version: 1,
+            created_ms: 0,
+            updated_ms: 0,
+            owner: AccountId(1),
+            key: Some(key.to_string()),
+        },
+        event: EventId::from_parts(1, 0, 1),
+        venue: VenueId(1),
+        hall: HallId(1),
+        seat_map_version: 1,
+        schedule: Schedule::PLACEHOLDER,
+        sale: Arc::new(TermsOfSale {
+            currency: "USD".parse().unwrap(),
+            concessions: Vec::new(),
+            prices: Vec::new(),
+            refund: RefundPolicy { until_ms_before: 0, share_basis_points: 0, halves_up: false },
+            ticket_limit: 0,
+            pace: HoldTimeouts { hold_ms: 1, extension_ms: 1, payment_ms: 1 },
+            rules: None,
+            has_own_tax: false,
+        }),
+        status: PerformanceStatus::Scheduled,
+        cancelled_because: String::new(),
+        moved_from_ms: None,
+        accessibility: BTreeSet::new(),
+        formats: BTreeSet::new(),
+    })))
+}
+
+#[test]
+fn snapshot_deletes_only_the_compressed_performances_that_it_omits() {
+    let copy = Arc::<CatalogCache>::default();
+    let cache = PublicCache::new(Arc::clone(&copy), Arc::default(), Arc::default(), Arc::new(|| 0));
+    // Performance 128 replaces performance 0, and has its external key.
+    for (stamp, ids) in [(10, 0..128_u128), (20, 1..129)] {
+        let all = ids.map(|id| past_performance(id, id % 128)).collect();
+        cache.opened(GroupId(2), PublicSnapshot { index: stamp, stamp, all, away: BTreeSet::new() });
+        copy.compact(u64::MAX);
+    }
+    // A lagging replica does not undo the deletion.
+    cache.committed(GroupId(2), vec![(15, past_performance(0, 0))]);
+    let index = copy.read();
+    assert!(index.schedule(0..u64::MAX).map(|performance| performance.id.0).eq(1..129));
+    assert_eq!(index.id_by_external_key(AccountId(1), catalog::EntityKind::Performance, "0"), Some(128));
+}
+
 #[test]
 fn earlier_versions_cannot_decode_a_draft() {
     use catalog::entity::EventDetails;

@@ -112,7 +112,9 @@ pub(crate) async fn await_events(app: &App, venue: u32) {
     let id = context.copy.read().venue_by_number(venue).map(|known| known.id);
     let Some(id) = id else { return };
     let has_events = |catalog: &CatalogIndex| {
-        catalog.upcoming_at_venue(id, 0).all(|performance| catalog.event(performance.event).is_some())
+        catalog.performance_ids_at(id).all(|(event, performance)| {
+            catalog.event(event).is_some() || catalog.performance(performance).is_none()
+        })
     };
     let deadline = *tracker.event_deadlines.lock().entry(venue).or_insert(Instant::now() + EVENT_TIMEOUT);
     _ = tokio::time::timeout_at(deadline, context.await_catalog(&has_events)).await;

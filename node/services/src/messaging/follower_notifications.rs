@@ -164,7 +164,9 @@ struct NewPerformances {
 impl NewPerformances {
     fn from_catalog(catalog: &CatalogIndex, now_ms: u64) -> Self {
         let mut fresh = Self::default();
-        for performance in catalog.announced_since(now_ms.saturating_sub(MAX_ANNOUNCEMENT_AGE_MS)) {
+        let since_ms = now_ms.saturating_sub(MAX_ANNOUNCEMENT_AGE_MS);
+        // A list by announcement would decode all past seasons that were imported recently.
+        for performance in catalog.unfinished_schedule(now_ms).filter(|known| catalog.is_published(known)) {
             let is_sold = performance.status == PerformanceStatus::Scheduled
                 && performance.schedule.sold_until_ms() > now_ms;
             let (Some(event), Some(venue)) =
@@ -174,7 +176,7 @@ impl NewPerformances {
             };
             let announced_ms = performance.announced_ms().max(event.showcase.published_ms.unwrap_or(0));
             let is_known = announced_ms.saturating_add(PROPAGATION_DELAY_MS) <= now_ms;
-            if !is_known || !is_sold {
+            if !is_known || !is_sold || announced_ms.max(event.announced_ms()) < since_ms {
                 continue;
             }
             let now = i64::try_from(now_ms).ok().and_then(|now_ms| Timestamp::from_millisecond(now_ms).ok());

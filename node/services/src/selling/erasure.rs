@@ -219,8 +219,8 @@ impl SalesService {
         {
             let catalog = replica.catalog_cache().read();
             // Drafts and planned performances can have imported orders.
-            for performance in catalog.schedule(0..u64::MAX) {
-                by_venue.entry(performance.id.partition()).or_default().push(performance.id);
+            for id in catalog.performance_ids() {
+                by_venue.entry(id.partition()).or_default().push(id);
             }
         }
         by_venue.retain(|venue, _performances| gaps.is_indexing || gaps.unreachable.contains(venue));

@@ -176,8 +176,7 @@ impl Backlog {
             let current = catalog.time_zone(*venue);
             if current.iana_name() != zone.iana_name() {
                 *zone = current;
-                self.pending
-                    .extend(catalog.venue_schedule(*venue, 0..u64::MAX).map(|performance| performance.id));
+                self.pending.extend(catalog.performance_ids_at(*venue).map(|(_event, id)| id));
             }
         }
     }
@@ -223,13 +222,7 @@ fn outdated_performances(
 ) -> Result<Vec<PerformanceId>, Failure> {
     let (state, number) = (replica.snapshot()?, venue.partition());
     let (ledger, index) = (state.ledger()?, state.sales_index()?);
-    let schedule: Vec<_> = {
-        let catalog = replica.catalog_cache().read();
-        catalog
-            .venue_schedule(venue, 0..u64::MAX)
-            .map(|performance| (performance.event, performance.id))
-            .collect()
-    };
+    let schedule: Vec<_> = replica.catalog_cache().read().performance_ids_at(venue).collect();
     if !index.covers(&[number])?
         || !index.uses_offsets(number, &|start_ms| utc_offset_table(zone, start_ms))?
     {

@@ -5,8 +5,9 @@
 //! reading. A slow list query therefore never blocks a sale, and a reader sees every write acknowledged
 //! before it started.
 //!
-//! A write costs a few B-tree lookups, however large the catalog is. Performances of the same event share
-//! their terms in memory when those are equal, as they usually are.
+//! A write costs a few index lookups, however large the catalog is. Performances of the same event share
+//! their terms in memory when those are equal, as they usually are. Past performances are compressed, and reading one
+//! decodes it, so a scan of past seasons should use [`CatalogIndex::performance_ids_at`] if it needs only ids.
 //!
 //! **Architecture invariant**: no lookup or list returns a draft or its performances unless the method's name
 //! says so. The exceptions need input that only an owner has: the performances of an event that was already
@@ -22,9 +23,11 @@ mod guard;
 mod hidden;
 mod late_sales;
 mod listings;
+mod performances;
 mod ranges;
 mod slugs;
 mod terms;
+mod timelines;
 mod unfinished;
 mod usage;
 mod words;
@@ -35,6 +38,7 @@ use std::sync::{Arc, OnceLock};
 
 use fastbloom::AtomicBloomFilter;
 use jiff::tz::TimeZone;
+use marquee_ledger::packed_map::PackedMap;
 use marquee_ledger::rows_read::{CATALOG_CACHE_SCOPE, RowCounter};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
@@ -48,6 +52,8 @@ pub use self::event_scopes::EventScope;
 use self::event_scopes::{EventIndexes, adjust_count, set_membership};
 pub use self::guard::CatalogGuard;
 pub(super) use self::late_sales::LateSaleScope;
+use self::performances::Performances;
+use self::timelines::Timelines;
 pub use self::usage::{CatalogUsage, PastUsage, stored_size};
 use super::command::Change;
 use super::entity::{EntityMetadata, Event, Hall, Performance, Venue};
@@ -111,7 +117,9 @@ impl CatalogCache {
 
     /// Like [`publish`](Self::publish). Readers see a record and its extension change together.
     pub fn publish_extended(&self, changes: impl IntoIterator<Item = Change>, extensions: &PublicExtensions) {
+        let changes = changes.into_iter();
         let mut door = self.door.lock();
+        door.reserve(changes.size_hint().0);
         for change in changes {
             match &change {
                 Change::Venue(venue) => _ = self.ids.insert(&venue.id.0),
@@ -204,20 +212,27 @@ fn row_counter(change: &Change) -> &'static RowCounter {
     RowCounter::named(CATALOG_CACHE_SCOPE, name)
 }
 
+/// Identifies an external key in less memory than its text. The hash is cryptographic, so keys do not collide.
+fn external_key_hash(owner: AccountId, kind: EntityKind, key: &str) -> [u8; 16] {
+    let mut hasher = blake3::Hasher::new();
+    let hash = hasher.update(&owner.0.to_be_bytes()).update(&[kind as u8]).update(key.as_bytes()).finalize();
+    std::array::from_fn(|index| hash.as_bytes()[index])
+}
+
 /// All entities except seat maps, indexed by id and by each listing order.
 #[derive(Default)]
 pub struct CatalogIndex {
     pub(super) organizations: OrganizationIndex,
     pub(super) venues: EntityMap<VenueId, IndexedVenue>,
     pub(super) events: EntityMap<EventId, IndexedEvent>,
-    pub(super) performances: EntityMap<PerformanceId, Arc<Performance>>,
-    pub(super) by_start: BTreeSet<(u64, PerformanceId)>,
-    pub(super) by_event: BTreeSet<(EventId, u64, PerformanceId)>,
-    pub(super) by_venue: BTreeSet<(VenueId, u64, PerformanceId)>,
+    pub(super) performances: Performances,
+    pub(super) by_start: Timelines<()>,
+    by_event: Timelines<EventId>,
+    pub(super) by_venue: Timelines<VenueId>,
     /// Performances by the owner of their event.
-    by_seller: BTreeSet<(AccountId, u64, PerformanceId)>,
+    by_seller: Timelines<AccountId>,
     /// Performances by *run*: one event at one venue.
-    by_run: BTreeSet<((EventId, VenueId), u64, PerformanceId)>,
+    by_run: Timelines<(EventId, VenueId)>,
     /// The performances that last or sell for more than a day after their start, by their end.
     long_running: BTreeMap<VenueId, BTreeSet<(u64, PerformanceId)>>,
     /// The number of each event's performances by hall and seat map version.
@@ -225,7 +240,7 @@ pub struct CatalogIndex {
     owner_venues: BTreeSet<(AccountId, VenueId)>,
     numbered_venues: BTreeSet<(u32, VenueId)>,
     /// Performances by the start of their sale, except those that were on sale from their creation.
-    by_sale_start: BTreeSet<(u64, PerformanceId)>,
+    by_sale_start: Timelines<()>,
     late_sales: late_sales::LateSales,
     scopes: EventIndexes,
     slug_codes: slugs::SlugCodes,
@@ -233,12 +248,12 @@ pub struct CatalogIndex {
     card_products: card_products::CardProducts,
     drafts: drafts::Drafts,
     hidden: BTreeMap<PerformanceId, Arc<Performance>>,
-    /// The extensions of events and performances, by id.
+    /// The extensions of events and uncompressed performances, by id.
     extensions: BTreeMap<u128, Arc<RecordExtension>>,
     halls: EntityMap<HallId, Arc<Hall>>,
     venue_halls: BTreeSet<(VenueId, HallId)>,
-    /// Entity ids by owner, kind and external key.
-    keys: BTreeMap<(AccountId, EntityKind, String), u128>,
+    /// Entity ids by [`external_key_hash`].
+    keys: PackedMap<[u8; 16], u128>,
     ratings: BTreeMap<EventId, RatingSummary>,
     /// The sum of all events' ratings.
     everybody: RatingSummary,
@@ -378,9 +393,7 @@ impl CatalogIndex {
 
     /// Iterates over an event's performances by start time.
     pub fn performances_of(&self, event: EventId) -> impl Iterator<Item = &Arc<Performance>> {
-        let shown =
-            self.by_event.range((event, 0, PerformanceId(0))..=(event, u64::MAX, PerformanceId(u128::MAX)));
-        shown.filter_map(|(_, _, performance)| self.performances.get(performance))
+        self.upcoming_for_event(event, 0)
     }
 
     /// Iterates over an event's performances that start at or after `from_ms`, by start time. Earlier ones
@@ -390,8 +403,7 @@ impl CatalogIndex {
         event: EventId,
         from_ms: u64,
     ) -> impl Iterator<Item = &Arc<Performance>> {
-        let ahead = (event, from_ms, PerformanceId(0))..=(event, u64::MAX, PerformanceId(u128::MAX));
-        self.by_event.range(ahead).filter_map(|(_, _, performance)| self.performances.get(performance))
+        self.event_schedule(event, from_ms..u64::MAX)
     }
 
     /// Iterates over the performances that start in `from_ms..until_ms`, by start time.
@@ -400,29 +412,25 @@ impl CatalogIndex {
         from_ms: u64,
         until_ms: u64,
     ) -> impl Iterator<Item = &Arc<Performance>> {
-        let within = (from_ms, PerformanceId(0))..(until_ms, PerformanceId(0));
-        self.by_start.range(within).filter_map(|(_, performance)| self.performance(*performance))
+        self.by_start.between((), from_ms..until_ms).filter_map(|(_, id)| self.performance(id))
     }
 
     /// Iterates over the performances whose sale opens in `from_ms..until_ms`, by that time. Omits those that were on
     /// sale from their creation.
     pub fn going_on_sale(&self, from_ms: u64, until_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
-        let within = (from_ms, PerformanceId(0))..(until_ms, PerformanceId(0));
-        self.by_sale_start.range(within).filter_map(|(_, performance)| self.performance(*performance))
+        self.by_sale_start.between((), from_ms..until_ms).filter_map(|(_, id)| self.performance(id))
     }
 
     /// Iterates over the performances created at or after `from_ms`, in creation order.
     pub fn performances_created_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         self.performances
-            .range(PerformanceId::from_parts(from_ms, 0, 0)..)
-            .map(|(_id, performance)| performance)
-            .filter(|performance| self.is_published(performance))
+            .ids_from(PerformanceId::from_parts(from_ms, 0, 0))
+            .filter_map(|id| self.performance(id))
     }
 
     /// Iterates over a venue's performances that start at or after `from_ms`, by start time.
     pub fn upcoming_at_venue(&self, venue: VenueId, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
-        let ahead = (venue, from_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
-        self.by_venue.range(ahead).filter_map(|(_, _, performance)| self.performance(*performance))
+        self.by_venue.between(venue, from_ms..u64::MAX).filter_map(|(_, id)| self.performance(id))
     }
 
     /// Iterates over a performer's listed events, newest first. The name is matched ignoring case and accents.
@@ -435,8 +443,7 @@ impl CatalogIndex {
     /// Counts a venue's performances that start at or after `from_ms`, up to 1,000.
     #[must_use]
     pub fn count_upcoming(&self, venue: VenueId, from_ms: u64) -> usize {
-        let ahead = (venue, from_ms, PerformanceId(0))..=(venue, u64::MAX, PerformanceId(u128::MAX));
-        self.by_venue.range(ahead).filter_map(|(_, _, id)| self.performance(*id)).take(1_000).count()
+        self.upcoming_at_venue(venue, from_ms).take(1_000).count()
     }
 
     /// Returns a performance other than `but` that occupies the hall during the given period. Ignores those
@@ -449,10 +456,7 @@ impl CatalogIndex {
         from_ms: u64,
         until_ms: u64,
     ) -> Option<&Arc<Performance>> {
-        let first = (hall.venue, from_ms.saturating_sub(DAY_MS), PerformanceId(0));
-        let shown = self.by_venue.range(first..(hall.venue, until_ms, PerformanceId(0)));
-        let mut shown = shown.filter_map(|(_, _, id)| self.performances.get(id));
-        shown.find(|shown| {
+        self.venue_schedule(hall.venue, from_ms.saturating_sub(DAY_MS)..until_ms).find(|shown| {
             shown.hall == hall.id
                 && Some(shown.id) != but
                 && shown.status == PerformanceStatus::Scheduled
@@ -463,8 +467,7 @@ impl CatalogIndex {
     /// Returns whether a scheduled performance starts in the hall within `from_ms..=to_ms`.
     #[must_use]
     pub fn is_hall_taken(&self, hall: &Hall, from_ms: u64, to_ms: u64) -> bool {
-        let window = (hall.venue, from_ms, PerformanceId(0))..=(hall.venue, to_ms, PerformanceId(u128::MAX));
-        let mut shown = self.by_venue.range(window).filter_map(|(_, _, id)| self.performances.get(id));
+        let mut shown = self.venue_schedule(hall.venue, from_ms..to_ms.saturating_add(1));
         shown.any(|shown| shown.hall == hall.id && shown.status == PerformanceStatus::Scheduled)
     }
 
@@ -479,18 +482,18 @@ impl CatalogIndex {
     /// Returns the id of the entity with this owner, kind and external key.
     #[must_use]
     pub fn id_by_external_key(&self, owner: AccountId, kind: EntityKind, key: &str) -> Option<u128> {
-        self.keys.get(&(owner, kind, key.to_owned())).copied()
+        self.keys.get(&external_key_hash(owner, kind, key)).copied()
     }
 
     fn insert_external_key(&mut self, kind: EntityKind, stamp: &EntityMetadata, id: u128) {
         if let Some(key) = &stamp.key {
-            self.keys.insert((stamp.owner, kind, key.clone()), id);
+            self.keys.insert(external_key_hash(stamp.owner, kind, key), id);
         }
     }
 
     fn remove_external_key(&mut self, kind: EntityKind, stamp: &EntityMetadata) {
         if let Some(key) = &stamp.key {
-            self.keys.remove(&(stamp.owner, kind, key.clone()));
+            self.keys.remove(&external_key_hash(stamp.owner, kind, key));
         }
     }
 
@@ -637,14 +640,14 @@ impl CatalogIndex {
     }
 
     fn insert_performance(&mut self, mut performance: Arc<Performance>) {
-        let like = self.performances_of(performance.event).next().map(|other| Arc::clone(&other.sale));
-        if let Some(sale) = like
-            && sale == performance.sale
+        if let Some((_start, last)) = self.by_event.last(performance.event)
+            && let Some(other) = self.performances.get_plain(last)
+            && other.sale == performance.sale
         {
-            Arc::make_mut(&mut performance).sale = sale;
+            Arc::make_mut(&mut performance).sale = Arc::clone(&other.sale);
         }
         self.insert_external_key(EntityKind::Performance, &performance.stamp, performance.id.0);
-        self.performances.insert(performance.id, Arc::clone(&performance));
+        self.performances.insert(Arc::clone(&performance));
         self.set_performance_indexed(&performance, true);
     }
 
@@ -652,22 +655,22 @@ impl CatalogIndex {
         let Some(performance) = self.performances.get(&id).cloned() else { return };
         self.remove_external_key(EntityKind::Performance, &performance.stamp);
         self.set_performance_indexed(&performance, false);
-        self.performances.remove(&id);
+        self.performances.remove(id);
     }
 
     /// Adds a stored performance to all indexes, or removes it from them.
     fn set_performance_indexed(&mut self, performance: &Performance, is_present: bool) {
         let Performance { id, event, venue, hall, seat_map_version, schedule, .. } = *performance;
         let (start, last_days) = (schedule.starts_at_ms, self.last_days(event, venue));
-        set_membership(&mut self.by_start, (start, id), is_present);
-        set_membership(&mut self.by_event, (event, start, id), is_present);
-        set_membership(&mut self.by_venue, (venue, start, id), is_present);
-        set_membership(&mut self.by_run, ((event, venue), start, id), is_present);
+        self.by_start.set((), (start, id), is_present);
+        self.by_event.set(event, (start, id), is_present);
+        self.by_venue.set(venue, (start, id), is_present);
+        self.by_run.set((event, venue), (start, id), is_present);
         if let Some(seller) = self.event_or_draft(event).map(|event| event.stamp.owner) {
-            set_membership(&mut self.by_seller, (seller, start, id), is_present);
+            self.by_seller.set(seller, (start, id), is_present);
         }
         if schedule.on_sale_from_ms > id.millis() {
-            set_membership(&mut self.by_sale_start, (schedule.on_sale_from_ms, id), is_present);
+            self.by_sale_start.set((), (schedule.on_sale_from_ms, id), is_present);
         }
         let end = schedule.on_sale_until_ms.max(schedule.ticket_expiry_ms());
         if end > start.saturating_add(DAY_MS) {

@@ -36,6 +36,7 @@ pub mod publication;
 pub mod query;
 pub mod rules;
 pub mod seat_map;
+mod shared_terms;
 mod tables;
 pub mod terms;
 #[cfg(test)]

@@ -279,15 +279,19 @@ impl Part for Catalog {
         let halls = tables.halls.all::<Hall>()?.into_iter().filter(|hall| is_here(hall.id.partition()));
         all.extend(halls.map(|hall| Change::Hall(Arc::new(hall))));
         all.extend(tables.events.all()?.into_iter().map(|event| Change::Event(Arc::new(event))));
-        let performances = tables.performances.all::<Performance>()?;
         self.end_times = EndTimes::default();
-        for performance in &performances {
-            self.end_times.insert(performance);
-        }
-        let performances = performances.into_iter().filter(|performance| is_here(performance.id.partition()));
-        all.extend(performances.map(|shown| Change::Performance(Arc::new(shown))));
         self.extensions = PublicExtensions::default();
-        tables.collect_extensions(all, &mut self.extensions)
+        tables.collect_extensions(all, &mut self.extensions)?;
+        tables.for_each_performance(|performance, extension| {
+            self.end_times.insert(&performance);
+            if is_here(performance.id.partition()) {
+                let change = Change::Performance(performance);
+                if let Some(extension) = extension {
+                    self.extensions.set_record(&change, extension);
+                }
+                all.push(change);
+            }
+        })
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {

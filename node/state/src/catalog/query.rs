@@ -569,13 +569,12 @@ impl<'a> EventSearch<'a> {
             return Box::new(std::iter::empty());
         }
         let Some(venues) = &self.venues else {
-            return Box::new(self.index.by_start.range(begin..=end).copied());
+            return Box::new(self.index.by_start.span((), begin, end));
         };
         // Merges the venues' schedules by keeping the next performance of each.
         let index = self.index;
-        let first_from = move |venue: VenueId, (start, id): (u64, PerformanceId)| {
-            let &(found_venue, start, id) = index.by_venue.range((venue, start, id)..).next()?;
-            (found_venue == venue && (start, id) <= end).then_some(((start, id), venue))
+        let first_from = move |venue: VenueId, first: (u64, PerformanceId)| {
+            index.by_venue.span(venue, first, end).next().map(|found| (found, venue))
         };
         let mut heads: BTreeSet<_> = venues.iter().filter_map(|venue| first_from(*venue, begin)).collect();
         Box::new(std::iter::from_fn(move || {

@@ -34,6 +34,7 @@ use super::command::Change;
 use super::entity::{Hall, Performance, Venue};
 use super::migration::{ChangedRecord, MigrationStatus, RecordId, RecordKind, hash_record, venue_number_of};
 use super::seat_map::SeatMap;
+use super::shared_terms::SharedTerms;
 use super::terms::RecordExtension;
 use crate::machine::{PublicChange, PublicExtensions};
 use crate::tables::read_table;
@@ -135,6 +136,19 @@ impl<'t> Tables<'t> {
             meta: state.open_table(TableDefinition::new(&names.meta))?,
             migrations: state.open_table(TableDefinition::new(&names.migrations))?,
         })
+    }
+
+    /// Visits all performances and their extensions in id order.
+    pub(super) fn for_each_performance(
+        &self,
+        mut visit: impl FnMut(Arc<Performance>, Option<RecordExtension>),
+    ) -> Result<(), FatalError> {
+        let mut terms = SharedTerms::default();
+        for row in self.performances.0.range::<u128>(..)? {
+            let (_id, record) = row?;
+            visit(terms.share(decode(record.value())?), read_extension(record.value())?);
+        }
+        Ok(())
     }
 
     /// Adds the extensions of the records in `changes`.
@@ -588,9 +602,10 @@ impl<'t> Snapshot<'t> {
             }
         })?;
         self.for_each_entity(&self.names.events, |event| all.push(Change::Event(Arc::new(event))))?;
+        let mut terms = SharedTerms::default();
         self.for_each_entity(&self.names.performances, |shown: Performance| {
             if is_here(shown.id.partition()) {
-                all.push(Change::Performance(Arc::new(shown)));
+                all.push(Change::Performance(terms.share(shown)));
             }
         })?;
         Ok(all)

@@ -631,9 +631,9 @@ fn in_memory_copy_is_identical_after_reopening() {
     assert_eq!(opened.hall(hall), followed.hall(hall));
     assert_eq!(opened.event(event), followed.event(event));
     assert_eq!(opened.performance(performance), followed.performance(performance));
-    assert_eq!(opened.by_start, followed.by_start);
-    assert_eq!(opened.by_event, followed.by_event);
-    assert_eq!(opened.by_venue, followed.by_venue);
+    assert!(opened.schedule(0..u64::MAX).eq(followed.schedule(0..u64::MAX)));
+    assert!(opened.performances_of(event).eq(followed.performances_of(event)));
+    assert!(opened.upcoming_at_venue(venue, 0).eq(followed.upcoming_at_venue(venue, 0)));
 }
 
 #[test]

@@ -194,6 +194,8 @@ impl GroupStateMachine {
         self.placed.apply_changes(&self.parts.directory.changes);
         let mut all = Vec::new();
         self.parts.tell(0, |news| all.push(news));
+        // The buffer held the whole catalog.
+        self.parts.catalog.changes.shrink_to_fit();
         // The journal has an entry for every change to the parts, so its last index dates the public data.
         let (index, catalog) = (self.journal.head().index, &self.parts.catalog.part);
         let (stamp, away) = (index + catalog.change_stamp_offset(), catalog.venues_elsewhere());

@@ -2,7 +2,6 @@
 //! methods return them.
 
 use std::collections::BTreeSet;
-use std::ops::Bound;
 use std::sync::Arc;
 
 use marquee_ledger::{EventId, PerformanceId, VenueId};
@@ -66,16 +65,8 @@ impl CatalogIndex {
     /// Returns the performances whose event is neither published nor a draft. It reads one index entry per event.
     #[must_use]
     pub fn performances_without_event(&self) -> Vec<Arc<Performance>> {
-        let mut found = Vec::new();
-        let mut next = self.by_event.first();
-        while let Some(&(event, ..)) = next {
-            if self.event_or_draft(event).is_none() {
-                found.extend(self.performances_of(event).cloned());
-            }
-            let last = (event, u64::MAX, PerformanceId(u128::MAX));
-            next = self.by_event.range((Bound::Excluded(last), Bound::Unbounded)).next();
-        }
-        found
+        let missing = self.by_event.parents(..).filter(|event| self.event_or_draft(*event).is_none());
+        missing.flat_map(|event| self.performances_of(event)).cloned().collect()
     }
 
     /// Returns a performance even if it is undated, hidden or part of a draft. Show the result only to its owner.
@@ -124,8 +115,7 @@ impl CatalogIndex {
     /// Returns whether a venue has any performance, published or not, or a card product.
     #[must_use]
     pub fn has_performances(&self, venue: VenueId) -> bool {
-        self.by_venue.range((venue, 0, PerformanceId(0))..).next().is_some_and(|first| first.0 == venue)
-            || self.card_products(venue).next().is_some()
+        self.by_venue.last(venue).is_some() || self.card_products(venue).next().is_some()
     }
 
     /// Iterates over the performances that became public at or after `from_ms`, by being created or through

@@ -1,7 +1,6 @@
 //! A map of catalog entities that reports each visited entry to [`rows_read`].
 
 use std::collections::BTreeMap;
-use std::ops::RangeBounds;
 
 use marquee_ledger::rows_read;
 
@@ -21,13 +20,6 @@ impl<K: Ord, V> EntityMap<K, V> {
 
     pub(in crate::catalog) fn values(&self) -> impl DoubleEndedIterator<Item = &V> {
         self.0.values().inspect(|_entity| count_visit())
-    }
-
-    pub(in crate::catalog) fn range(
-        &self,
-        ids: impl RangeBounds<K>,
-    ) -> impl DoubleEndedIterator<Item = (&K, &V)> {
-        self.0.range(ids).inspect(|_entry| count_visit())
     }
 
     pub(in crate::catalog) fn len(&self) -> usize {

@@ -122,8 +122,13 @@ impl CatalogIndex {
 
     /// Like [`current_events`](Self::current_events), for the performances at one venue.
     pub fn current_events_at(&self, venue: VenueId, from_ms: u64) -> impl Iterator<Item = &Arc<Event>> {
+        self.event_ids_at(venue, from_ms).filter_map(|id| self.event_or_draft(id))
+    }
+
+    /// Includes events whose performances have arrived first.
+    pub(super) fn event_ids_at(&self, venue: VenueId, from_ms: u64) -> impl Iterator<Item = EventId> {
         let days = (venue, from_ms / DAY_MS, EventId(0))..(venue, u64::MAX, EventId(0));
-        self.scopes.by_last_day_at_venue.range(days).filter_map(|(_, _, id)| self.event_or_draft(*id))
+        self.scopes.by_last_day_at_venue.range(days).map(|(_, _, id)| *id)
     }
 
     /// Iterates over the listed events in creation order, except those whose performances are all over. An event stays
@@ -242,10 +247,9 @@ impl CatalogIndex {
     }
 
     pub(super) fn last_days(&self, event: EventId, venue: VenueId) -> LastDays {
-        let last = self.run_schedule(event, venue, 0..u64::MAX).next_back();
         LastDays {
             anywhere: self.last_day(event),
-            at_venue: last.map(|last| last.schedule.starts_at_ms / DAY_MS),
+            at_venue: self.by_run.last((event, venue)).map(|(start, _id)| start / DAY_MS),
         }
     }
 
@@ -270,7 +274,7 @@ impl CatalogIndex {
     }
 
     fn last_day(&self, event: EventId) -> Option<u64> {
-        self.event_schedule(event, 0..u64::MAX).next_back().map(|last| last.schedule.starts_at_ms / DAY_MS)
+        self.by_event.last(event).map(|(start, _id)| start / DAY_MS)
     }
 
     fn set_last_day(&mut self, event: &Event, day: Option<u64>, is_present: bool) {

@@ -1,14 +1,13 @@
 //! Performances that are sold after their start, such as club nights. The shop lists a performance until the later
 //! of its start and its end of sales.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 
 use super::CatalogIndex;
-use super::event_scopes::set_membership;
+use super::timelines::Timelines;
 use crate::catalog::entity::Performance;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,7 +20,7 @@ pub(in crate::catalog) enum LateSaleScope {
 /// Performances by their end of sales. They are grouped by the time from their start to that end, rounded up to a
 /// power of two, so that a lookup skips both the finished ones and those far in the future.
 #[derive(Default)]
-pub(super) struct LateSales(BTreeMap<(LateSaleScope, u64), BTreeSet<(u64, PerformanceId)>>);
+pub(super) struct LateSales(Timelines<(LateSaleScope, u64)>);
 
 impl LateSales {
     pub(super) fn set_indexed(&mut self, performance: &Performance, is_present: bool) {
@@ -32,11 +31,7 @@ impl LateSales {
         }
         for scope in [LateSaleScope::All, LateSaleScope::Event(event), LateSaleScope::Venue(venue)] {
             let key = (scope, length_ms.checked_next_power_of_two().unwrap_or(u64::MAX));
-            let group = self.0.entry(key).or_default();
-            set_membership(group, (schedule.sold_until_ms(), id), is_present);
-            if group.is_empty() {
-                self.0.remove(&key);
-            }
+            self.0.set(key, (schedule.sold_until_ms(), id), is_present);
         }
     }
 }
@@ -79,10 +74,11 @@ impl CatalogIndex {
         now_ms: u64,
     ) -> Vec<&Arc<Performance>> {
         let mut started: Vec<&Arc<Performance>> = Vec::new();
-        for ((_, length_ms), group) in self.late_sales.0.range((scope, 0)..=(scope, u64::MAX)) {
+        for (_, length_ms) in self.late_sales.0.parents((scope, 0)..=(scope, u64::MAX)) {
             let first = (now_ms.saturating_add(1), PerformanceId(0));
-            let last = (now_ms.saturating_add(*length_ms), PerformanceId(u128::MAX));
-            started.extend(group.range(first..=last).filter_map(|(_, id)| self.performances.get(id)));
+            let last = (now_ms.saturating_add(length_ms), PerformanceId(u128::MAX));
+            let ending = self.late_sales.0.span((scope, length_ms), first, last);
+            started.extend(ending.filter_map(|(_, id)| self.performances.get(&id)));
         }
         started.retain(|performance| performance.schedule.starts_at_ms < now_ms);
         started.sort_unstable_by_key(|performance| (performance.schedule.starts_at_ms, performance.id));

@@ -3,8 +3,7 @@
 //! Ranges are in Unix milliseconds and may be empty or reversed. Performances are ordered by start time and id.
 //! Everything here includes drafts and canceled performances, so public pages must filter the results.
 
-use std::collections::BTreeSet;
-use std::ops::{Bound, Range};
+use std::ops::Range;
 use std::sync::Arc;
 
 use marquee_ledger::{AccountId, EventId, HallId, OrganizationId, PerformanceId, VenueId};
@@ -15,9 +14,7 @@ use crate::catalog::entity::{Event, Performance, Venue};
 impl CatalogIndex {
     /// Iterates over all performances that start in the range, including those of drafts.
     pub fn schedule(&self, starts_ms: Range<u64>) -> impl DoubleEndedIterator<Item = &Arc<Performance>> {
-        let Range { start, end } = starts_ms;
-        let keys = self.by_start.range((start, PerformanceId(0))..(end.max(start), PerformanceId(0)));
-        keys.filter_map(|(_, id)| self.performances.get(id))
+        self.by_start.between((), starts_ms).filter_map(|(_, id)| self.performances.get(&id))
     }
 
     /// Iterates over a venue's performances that start in the range, including those of drafts.
@@ -26,7 +23,7 @@ impl CatalogIndex {
         venue: VenueId,
         starts_ms: Range<u64>,
     ) -> impl DoubleEndedIterator<Item = &Arc<Performance>> {
-        ids_in(&self.by_venue, venue, starts_ms).filter_map(|id| self.performances.get(id))
+        self.by_venue.between(venue, starts_ms).filter_map(|(_, id)| self.performances.get(&id))
     }
 
     /// Iterates over the performances of an event or draft that start in the range.
@@ -35,7 +32,7 @@ impl CatalogIndex {
         event: EventId,
         starts_ms: Range<u64>,
     ) -> impl DoubleEndedIterator<Item = &Arc<Performance>> {
-        ids_in(&self.by_event, event, starts_ms).filter_map(|id| self.performances.get(id))
+        self.by_event.between(event, starts_ms).filter_map(|(_, id)| self.performances.get(&id))
     }
 
     /// Iterates over the performances of an organization's events and drafts that start in the range, at any venue.
@@ -44,7 +41,9 @@ impl CatalogIndex {
         organization: OrganizationId,
         starts_ms: Range<u64>,
     ) -> impl DoubleEndedIterator<Item = &Arc<Performance>> {
-        ids_in(&self.by_seller, organization.owner(), starts_ms).filter_map(|id| self.performances.get(id))
+        self.by_seller
+            .between(organization.owner(), starts_ms)
+            .filter_map(|(_, id)| self.performances.get(&id))
     }
 
     /// Iterates over an organization's events and drafts in creation order.
@@ -69,18 +68,28 @@ impl CatalogIndex {
         venue: VenueId,
         starts_ms: Range<u64>,
     ) -> impl DoubleEndedIterator<Item = &Arc<Performance>> {
-        ids_in(&self.by_run, (event, venue), starts_ms).filter_map(|id| self.performances.get(id))
+        self.by_run.between((event, venue), starts_ms).filter_map(|(_, id)| self.performances.get(&id))
     }
 
-    /// Iterates over the venues where an event has past or upcoming performances, with one lookup for each.
+    /// Iterates over the venues where an event has past or upcoming performances.
     pub fn event_venues(&self, event: EventId) -> impl Iterator<Item = VenueId> {
-        let mut begin = Bound::Included(((event, VenueId(0)), 0_u64, PerformanceId(0)));
-        std::iter::from_fn(move || {
-            let (run, _, _) =
-                *self.by_run.range((begin, Bound::Unbounded)).next().filter(|key| key.0.0 == event)?;
-            begin = Bound::Excluded((run, u64::MAX, PerformanceId(u128::MAX)));
-            Some(run.1)
-        })
+        self.by_run.parents((event, VenueId(0))..=(event, VenueId(u128::MAX))).map(|(_event, venue)| venue)
+    }
+
+    /// Iterates over the ids of all performances without decoding past ones.
+    pub fn performance_ids(&self) -> impl Iterator<Item = PerformanceId> {
+        self.by_start
+            .between((), 0..u64::MAX)
+            .map(|(_, id)| id)
+            .inspect(|_id| marquee_ledger::rows_read::count(1))
+    }
+
+    /// Like [`performance_ids`](Self::performance_ids), for one venue and grouped by event.
+    pub fn performance_ids_at(&self, venue: VenueId) -> impl Iterator<Item = (EventId, PerformanceId)> {
+        let runs = self.event_ids_at(venue, 0).flat_map(move |event| {
+            self.by_run.between((event, venue), 0..u64::MAX).map(move |(_, id)| (event, id))
+        });
+        runs.inspect(|_ids| marquee_ledger::rows_read::count(1))
     }
 
     /// Iterates over the halls and seat map versions of an event, each with its number of performances.
@@ -98,7 +107,7 @@ impl CatalogIndex {
     /// Returns the number of an event's performances that start at or after `from_ms`.
     #[must_use]
     pub fn upcoming_count(&self, event: EventId, from_ms: u64) -> usize {
-        let count = ids_in(&self.by_event, event, from_ms..u64::MAX).count();
+        let count = self.by_event.between(event, from_ms..u64::MAX).count();
         marquee_ledger::rows_read::count(count as u64);
         count
     }
@@ -115,24 +124,13 @@ impl CatalogIndex {
         if previous == seller {
             return;
         }
-        for &(_, start, id) in self.by_event.range(keys_in(event, 0..u64::MAX)) {
+        for entry in self.by_event.between(event, 0..u64::MAX) {
             if let Some(previous) = previous {
-                self.by_seller.remove(&(previous, start, id));
+                self.by_seller.set(previous, entry, false);
             }
-            self.by_seller.extend(seller.map(|seller| (seller, start, id)));
+            if let Some(seller) = seller {
+                self.by_seller.set(seller, entry, true);
+            }
         }
     }
-}
-
-fn keys_in<K: Copy>(parent: K, starts_ms: Range<u64>) -> Range<(K, u64, PerformanceId)> {
-    let Range { start, end } = starts_ms;
-    (parent, start, PerformanceId(0))..(parent, end.max(start), PerformanceId(0))
-}
-
-fn ids_in<K: Copy + Ord>(
-    index: &BTreeSet<(K, u64, PerformanceId)>,
-    parent: K,
-    starts_ms: Range<u64>,
-) -> impl DoubleEndedIterator<Item = &PerformanceId> {
-    index.range(keys_in(parent, starts_ms)).map(|(_, _, id)| id)
 }

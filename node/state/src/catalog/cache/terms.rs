@@ -36,7 +36,8 @@ impl CatalogIndex {
     #[must_use]
     pub fn performance_extension(&self, id: PerformanceId) -> &RecordExtension {
         static EMPTY: LazyLock<RecordExtension> = LazyLock::new(RecordExtension::default);
-        self.extensions.get(&id.0).map_or(&*EMPTY, Arc::as_ref)
+        let compressed = || self.performances.get_compressed(id)?.1.as_ref();
+        self.extensions.get(&id.0).or_else(compressed).map_or(&*EMPTY, Arc::as_ref)
     }
 
     /// Returns a performance's configured tier quantities and add-on stock.

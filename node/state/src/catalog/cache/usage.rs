@@ -110,7 +110,10 @@ impl CatalogIndex {
         let entity = CountedEntity::changed_by(change);
         let (id, event) = match entity {
             Some(CountedEntity::Event(id)) => (id.0, Some(id)),
-            Some(CountedEntity::Performance(id)) => (id.0, None),
+            Some(CountedEntity::Performance(id)) => {
+                self.decompress_performance(id);
+                (id.0, None)
+            }
             Some(_) | None => return,
         };
         if self.extensions.get(&id) == extension.as_ref() {

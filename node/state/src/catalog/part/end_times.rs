@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use marquee_ledger::card_products::UNDATED_MS;
+use marquee_ledger::packed_map::PackedMap;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{FatalError, PerformanceId, VenueId};
 
@@ -13,7 +14,7 @@ use crate::catalog::entity::Performance;
 /// By venue number, the time at which each performance has ended and is no longer on sale. It covers every venue that
 /// this group owns, and may still list performances that have moved away.
 #[derive(Default)]
-pub(super) struct EndTimes(BTreeMap<u32, BTreeMap<PerformanceId, u64>>);
+pub(super) struct EndTimes(BTreeMap<u32, PackedMap<PerformanceId, u64>>);
 
 impl EndTimes {
     pub(super) fn insert(&mut self, performance: &Performance) {
@@ -37,7 +38,7 @@ impl EndTimes {
 
 impl ApplyContext<'_, '_> {
     pub(super) fn has_card_products(&self, venue: VenueId) -> Result<bool, FatalError> {
-        for (id, end_ms) in self.end_times.0.get(&venue.partition()).into_iter().flatten() {
+        for (id, end_ms) in self.end_times.0.get(&venue.partition()).into_iter().flat_map(PackedMap::iter) {
             if *end_ms >= UNDATED_MS && self.tables.performances.get::<Performance>(id.0)?.is_some() {
                 return Ok(true);
             }
