@@ -10,7 +10,7 @@ use crate::error::FatalError;
 use crate::ids::{HallId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::layout::Layout;
 use crate::office::rows::{OfficeRows, group_scope};
-use crate::order::{Order, TicketStatus};
+use crate::order::Order;
 use crate::packages::{
     MAX_RENEWALS, Package, PackageDate, PackageRefusal, RENEWALS_PER_STEP, Renewal, RenewalPhase,
     RenewalStatus, Subscriber, Subscription,
@@ -269,10 +269,8 @@ impl LedgerEntry<'_> {
             if !canceled.is_empty()
                 && let Some(order) = tables::read_order(&*self.tables.orders, *id)?
             {
-                canceled.retain(|index| {
-                    order.tickets.get(*index).is_none_or(|ticket| ticket.status != TicketStatus::Valid)
-                        && order.exchanged_for(*index).is_none()
-                });
+                let active = self.active_tickets(&order)?;
+                canceled.retain(|index| !active.contains(index));
             }
         }
         let terms = &self.inventory_mut(latest.performance)?.offer.terms;

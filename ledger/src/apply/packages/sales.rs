@@ -12,7 +12,7 @@ use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::inventory::NO_OWNER;
 use crate::office::counter_pricing::PricedSale;
 use crate::office::rows::OfficeRows;
-use crate::order::{Order, OrderStatus};
+use crate::order::{Order, TicketStatus};
 use crate::packages::{
     MAX_SERIES_DATES, Package, PackageDate, PackageRefusal, PackageSale, PricedSet, Renewal, RenewalStatus,
     Subscription,
@@ -85,7 +85,13 @@ impl LedgerEntry<'_> {
 
     /// Updates the index and the renewals of a set after one of its orders has changed.
     pub(super) fn update_subscription(&mut self, changed: OrderId) -> Result<(), FatalError> {
-        let Some(sale) = self.load_extension(changed)?.package else { return Ok(()) };
+        let Some(sale) = self.load_extension(changed)?.package else {
+            // An exchange's order counts for the set of the order that it replaces.
+            let order = tables::read_order(&*self.tables.orders, changed)?;
+            let replaced = order.as_ref().and_then(Order::completed_replacement);
+            self.package_changes.orders.extend(replaced.map(|old| old.order));
+            return Ok(());
+        };
         let Some(first) = sale.first_order() else { return Ok(()) };
         let is_active = self.latest_active_order(&sale)?.is_some();
         let rows = &mut self.tables.offices;
@@ -115,16 +121,30 @@ impl LedgerEntry<'_> {
         self.save_renewal(&renewal)
     }
 
-    /// Returns the set's last order that has a valid or exchanged ticket.
+    /// Returns the set's last order that has a valid ticket, or one whose replacement is valid.
     pub(super) fn latest_active_order(&self, sale: &PackageSale) -> Result<Option<Order>, FatalError> {
         for (_performance, id) in sale.orders.iter().rev() {
             if let Some(order) = tables::read_order(&*self.tables.orders, *id)?
-                && (order.status == OrderStatus::Booked || !order.successors().is_empty())
+                && !self.active_tickets(&order)?.is_empty()
             {
                 return Ok(Some(order));
             }
         }
         Ok(None)
+    }
+
+    /// Returns the indices of the tickets that are valid, or whose latest replacement is.
+    pub(super) fn active_tickets(&self, order: &Order) -> Result<Vec<usize>, FatalError> {
+        let is_valid =
+            |index: &usize| order.was_booked() && order.tickets[*index].status == TicketStatus::Valid;
+        let mut active: Vec<usize> = (0..order.tickets.len()).filter(is_valid).collect();
+        for later in order.successors() {
+            let Some(new) = tables::read_order(&*self.tables.orders, later.order)? else { continue };
+            for position in self.active_tickets(&new)? {
+                active.extend(later.tickets.get(position).copied().map(usize::from));
+            }
+        }
+        Ok(active)
     }
 
     /// Selects seats that are free at `date` and all `others`. The usual selection runs on a copy of the inventory that

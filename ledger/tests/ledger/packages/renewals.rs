@@ -11,7 +11,7 @@ use marquee_ledger::{
 };
 
 use super::{DAY_MS, DEADLINE_MS, NEXT, SERIES, renewal_request, request, request_for, terms};
-use crate::baskets::{Shop, basket, performance};
+use crate::baskets::{Shop, basket, performance, seat_request};
 use crate::fixture::{self, HALL};
 use crate::imported_orders::go_live;
 use crate::order_lines::sale::cancel;
@@ -77,6 +77,21 @@ fn a_renewal_follows_a_late_subscription_its_buyer_and_its_cancellation() {
         assert_eq!(shop.seat_letters(3), ".k...");
         cancel(&mut shop.0, order, &[], CancellingParty::Seller).unwrap();
     }
+    assert_eq!(shop.seat_letters(3), ".....");
+    assert!(shop.renewals().is_empty());
+}
+
+#[test]
+fn an_exchanged_ticket_keeps_the_renewal_until_its_replacement_is_canceled() {
+    let mut shop = Shop::with_seasons();
+    let orders = shop.buy_set(SERIES, request(&[0], &[1])).orders;
+    let exchanged = shop.exchange(orders[0], seat_request(6, 2));
+    let latest = shop.exchange(exchanged, seat_request(6, 3));
+    shop.cancel(orders[1]);
+    shop.cancel(orders[2]);
+    shop.renew_until(DEADLINE_MS);
+    assert_eq!(shop.seat_letters(3), ".k...");
+    shop.cancel(latest);
     assert_eq!(shop.seat_letters(3), ".....");
     assert!(shop.renewals().is_empty());
 }
