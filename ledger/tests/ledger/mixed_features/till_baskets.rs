@@ -8,11 +8,14 @@ use std::collections::BTreeSet;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::office::till_basket::{BasketItem, BasketTrade};
 use marquee_ledger::order::OrderStatus;
+use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal};
 
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::performance;
-use crate::office::basket_till::{BasketTill, CASH, SERIES, Slip, seat, tickets, whole};
+use crate::cards::SELLER;
+use crate::office::basket_till::{BasketTill, CASH, SERIES, Slip, seat, series_definition, tickets, whole};
+use crate::packages::CHOICE;
 
 const SALES: u32 = 5;
 
@@ -25,6 +28,9 @@ fn random_sequences_at_a_till_return_each_part_to_its_source() {
             let mut rng = fastrand::Rng::with_seed(seed);
             let mut reached: BTreeSet<&str> = BTreeSet::new();
             let mut till = BasketTill::open();
+            let mut definition = series_definition();
+            definition.kind = PackageKind::Choice { min_events: 2 };
+            till.0.change_package(CHOICE, PackageAction::Save { seller: SELLER, definition }).unwrap();
             let mut kept = till.sell_cards(CASH).unwrap().amount;
             let mut terminal = 0;
             let mut sales = Vec::new();
@@ -97,6 +103,11 @@ fn sell(till: &mut BasketTill, rng: &mut fastrand::Rng, number: u32) -> Slip {
     let has_series = rng.u8(..3) == 0;
     dates.retain(|index| !has_series || [1, 3].contains(index));
     let mut items = tickets(&dates, number);
+    if has_series {
+        let mut partial = tickets(&dates, number);
+        partial.push(BasketItem::Package(CHOICE, None, vec![(performance(0), seat(number))]));
+        assert_eq!(till.sell(partial, &[], CASH), Err(PackageRefusal::Incomplete.into()));
+    }
     items.extend(has_series.then(|| BasketItem::Package(SERIES, None, vec![(performance(0), seat(number))])));
     let is_free = !has_series && dates == [3];
     let mut cards = if has_series { vec!["GIFT"] } else { vec!["GIFT", "PASS"] };
@@ -108,5 +119,7 @@ fn sell(till: &mut BasketTill, rng: &mut fastrand::Rng, number: u32) -> Slip {
         3 => Tender::Invoice { to: "School".to_owned() },
         _ => Tender::Free { reason: "Press".to_owned() },
     };
-    till.sell(items, &cards, tender).unwrap()
+    let sale = till.sell(items, &cards, tender).unwrap();
+    assert_eq!(sale.orders.len(), dates.len() + 2 * usize::from(has_series));
+    sale
 }
