@@ -184,6 +184,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::BalanceAlerts(_)
             | ExtendedQuery::Packages(_)
             | ExtendedQuery::Renewals(_)
+            | ExtendedQuery::Subscriber(_)
             | ExtendedQuery::SeriesBarcodes(_)
             | ExtendedQuery::CodePage(_)
             | ExtendedQuery::Inventory(_)

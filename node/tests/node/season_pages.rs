@@ -8,10 +8,11 @@ use serde_json::{Value, json};
 
 use crate::baskets::add_play;
 use crate::checkout_page::assert_shows;
+use crate::email_verification::confirm_email;
 use crate::host_fixture::give_host;
 use crate::organizer::organizer_browser;
 use crate::pages::{Browser, body_text, field_value};
-use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::test_node::{TestResponse, build_request};
 use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 
@@ -227,6 +228,38 @@ async fn subscribers_are_invited_and_reminded_until_they_renew_or_decline() {
     post(&mut seller, &renewals, &[("step", "end")]).await;
     wait_until(async || season.seats().await == "bfffffffff").await;
     assert_eq!(catcher.messages().iter().filter(|email| email.subject.starts_with("Last days")).count(), 1);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn imported_subscribers_can_export_and_erase_their_data() {
+    let (show, catcher) = start_with_mail().await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    season.import(&package, "", SUBSCRIBERS).await;
+    let ada = show.sign_up("ada@example.com", "Ada").await;
+    let headers = [("authorization", ada.as_str())];
+    assert_eq!(show.get("/v1/accounts/me/export", &headers).await.json()["renewals"], json!([]));
+    confirm_email(&show, &catcher, "ada@example.com").await;
+    let export = show.get("/v1/accounts/me/export", &headers).await.json();
+    assert_eq!(export["renewals"].as_array().unwrap().len(), 1);
+    assert_eq!(export["renewals"][0]["name"], "Ada King");
+
+    let wrong = json!({"current_password": "not the password"});
+    assert!(show.send("DELETE", "/v1/accounts/me", &headers, &wrong).await.status.is_client_error());
+    let support = show.bearer(STRANGER, &[Role::Support]);
+    show.post(
+        "/v1/guest-erasures",
+        &[("authorization", support.as_str())],
+        &json!({"email": "Bo@example.com"}),
+    )
+    .await;
+    assert_eq!(season.seats().await, "kkffffkfff");
+    let proof = json!({"current_password": PASSWORD});
+    assert_eq!(show.send("DELETE", "/v1/accounts/me", &headers, &proof).await.status, 204);
+    wait_until(async || season.seats().await == "ffffffkfff").await;
+    let list = organizer_browser(&show.house).get(&format!("/organizer{package}/renewals")).await;
+    assert_shows(&list, 200, &["count-open\">1<", "count-released\">0<"]);
     show.close().await;
 }
 

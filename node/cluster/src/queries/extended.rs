@@ -94,6 +94,7 @@ extended_queries! {
     BalanceAlerts(super::totals::IndexedBalanceAlerts),
     Packages(super::packages::PackagesQuery),
     Renewals(super::packages::RenewalsQuery),
+    Subscriber(super::packages::IndexedSubscriber),
     SeriesBarcodes(super::packages::SeriesBarcodesQuery),
     CodePage(super::promo_codes::IndexedCodePage),
     OrderPayments(super::orders::OrderPaymentsQuery),

@@ -1,10 +1,14 @@
 //! Reads season ticket packages and their renewals.
 
-use marquee_ledger::packages::{PackageOffer, Renewal};
+use marquee_ledger::packages::{Package, PackageOffer, Renewal};
 use marquee_ledger::{OrderId, PackageId, RenewalId};
+use marquee_state::accounts::EmailAddress;
+use marquee_state::messages::has_email;
+use marquee_state::sales_index::SalesIndex;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
+use super::indexed::{IndexQuery, Indexed, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Fetches packages with their current prices, whether or not they are public.
@@ -23,6 +27,13 @@ pub struct RenewalsQuery {
     limit: usize,
 }
 
+/// Finds the renewals of an e-mail address, with their packages. It reads all renewals of the selected venues.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct SubscriberQuery(EmailAddress);
+
+/// A [`SubscriberQuery`] for one group.
+pub type IndexedSubscriber = Indexed<SubscriberQuery>;
+
 /// Fetches the order, ticket index and series barcode of each ticket to which such a barcode admits.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeriesBarcodesQuery(Vec<OrderId>);
@@ -32,6 +43,14 @@ impl SeriesBarcodesQuery {
     #[must_use]
     pub const fn new(orders: Vec<OrderId>) -> Self {
         Self(orders)
+    }
+}
+
+impl SubscriberQuery {
+    /// Selects a subscriber.
+    #[must_use]
+    pub const fn new(email: EmailAddress) -> Self {
+        Self(email)
     }
 }
 
@@ -97,6 +116,35 @@ impl ReadQuery for RenewalsQuery {
             Some(id) => Vec::from_iter(ledger.renewal(self.package, id)?),
             None => ledger.renewals(self.package, self.after, self.limit.min(Self::LIMIT))?,
         })
+    }
+}
+
+impl IndexQuery for SubscriberQuery {
+    type Answer = Vec<(Package, Renewal)>;
+
+    fn read(
+        self,
+        selection: &Selection,
+        _index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut found = Vec::new();
+        for venue in &selection.venues {
+            for package in ledger.packages(*venue)? {
+                let mut page = ledger.renewals(package.id, None, RenewalsQuery::LIMIT)?;
+                while let Some(last) = page.last().map(|renewal| renewal.id) {
+                    page.retain(|renewal| has_email(&renewal.buyer, &self.0));
+                    found.extend(page.into_iter().map(|renewal| (package.clone(), renewal)));
+                    page = ledger.renewals(package.id, Some(last), RenewalsQuery::LIMIT)?;
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        answer.iter().all(|(package, _renewal)| venues.contains(&package.id.partition()))
     }
 }
 

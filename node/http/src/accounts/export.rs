@@ -11,6 +11,7 @@ use marquee_ledger::OrderId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::export::{self, AccountData};
 use marquee_services::branding::Branding;
+use marquee_services::selling::hall::SeatIdPrefix;
 use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::CallerCredentials;
@@ -38,6 +39,7 @@ use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::OrderRenderer;
 use crate::selling::bookings::body::OrderBody;
+use crate::selling::packages::bodies::RenewalBody;
 use crate::selling::tickets::{TicketDetailsBody, render_received_tickets};
 use crate::support::ExportedConversation;
 use crate::web::streaming::{self, HeaderFooter};
@@ -80,6 +82,10 @@ pub(crate) struct AccountExport {
     preferences: PreferencesBody,
     /// The mobile number and recent SMS and push messages.
     phone: PhoneBody,
+    /// Season ticket renewals. Empty until your e-mail address is confirmed.
+    renewals: Vec<RenewalBody>,
+    /// False if a venue could not be searched for renewals; repeat the export later.
+    has_all_renewals: bool,
     /// Orders with their tickets and payments.
     /// This field and the following ones come last so that they can be streamed.
     bookings: Vec<OrderBody>,
@@ -258,6 +264,10 @@ fn render_account_data(app: &App, by: &VerifiedClaims, data: AccountData) -> Res
         data.notifications.iter().map(|stored| NotificationBody::new(app, english, stored)).collect();
     let catalog = app.replica.catalog_cache().read();
     let title = |event| catalog.event(event).map(|event| event.facts.title.clone());
+    let renewals = data.subscriber.renewals.into_iter().map(|(package, renewal)| {
+        let date = package.definition.performances.iter().find_map(|id| catalog.performance_or_draft(*id));
+        RenewalBody::new(renewal, date.map(|date| SeatIdPrefix::new(date.hall, date.seat_map_version)))
+    });
     Ok(AccountExport {
         exported_at: format_timestamp(app.now_ms()),
         account: account_body(&data.account),
@@ -293,6 +303,8 @@ fn render_account_data(app: &App, by: &VerifiedClaims, data: AccountData) -> Res
                 topics: opt_out.topics.iter().map(|topic| topic.name()).collect(),
             })
             .collect(),
+        renewals: renewals.collect(),
+        has_all_renewals: data.subscriber.unavailable.is_empty(),
         bookings,
         tickets: Vec::new(),
         conversations: Vec::new(),

@@ -15,6 +15,7 @@ use marquee_state::webhooks::Endpoint;
 use crate::messaging::preferences;
 use crate::messaging::seller_opt_outs::{SellerOptOut, load_seller_opt_outs};
 use crate::selling::order_lists::{OrderFilter, OrderPage};
+use crate::selling::packages::SubscriberData;
 use crate::selling::remote_records::RemoteRecords;
 use crate::{Problem, RequestContext};
 
@@ -52,6 +53,8 @@ pub struct AccountData {
     pub profile: PhoneProfile,
     /// Recent SMS and push messages.
     pub phone_messages: Vec<PhoneMessage>,
+    /// The season ticket renewals of a confirmed e-mail address.
+    pub subscriber: SubscriberData,
     /// The first batch of bought orders.
     pub orders: OrderPage,
     /// The records of those orders that this node does not store.
@@ -69,6 +72,11 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
     let mut orders = next_orders(context, OrderFilter::Bought, None).await?;
     let records = RemoteRecords::for_page(replica, &mut orders).await;
     let account = context.accounts().read(claims, id)?;
+    let subscriber = if account.address.is_proved {
+        SubscriberData::find(replica, &context.selling().seller_selection(None), &account.email).await
+    } else {
+        SubscriberData::default()
+    };
     let reviewed = replica.snapshot()?.accounts().reviewed_events(id, usize::MAX).map_err(Failure::from)?;
     let mut reviews = Vec::new();
     for events in reviewed.chunks(REVIEW_BATCH_SIZE) {
@@ -93,6 +101,7 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
         seller_opt_outs,
         profile,
         phone_messages,
+        subscriber,
         orders,
         records,
     })

@@ -1,6 +1,6 @@
-//! Erases a deleted account's guest orders at the venues that were offline during its deletion.
+//! Erases a deleted account's renewals, and its guest orders at the venues that were offline during its deletion.
 //!
-//! These orders are not linked to the account, so only its e-mail address finds them. A named record of the directory
+//! These are not linked to the account, so only its e-mail address finds them. A named record of the directory
 //! stores the e-mail address until every venue has responded, and the directory's leader retries.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::Outbox;
 use super::gateway_jobs::{Checkpoint, decode};
 use crate::selling::SalesService;
+use crate::selling::packages::SubscriberData;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 /// Every change rewrites the record, so its size is limited. Further deletions fail until a venue returns.
@@ -42,7 +43,7 @@ struct PendingErasure {
     venues: BTreeSet<u32>,
 }
 
-/// Stores that the guest orders of `email` at `venues` must be erased once `account` is deleted. Call it before the
+/// Stores that the guest orders and renewals of `email` at `venues` must be erased once `account` is deleted. Call it before the
 /// deletion, so that a crash between the two loses nothing.
 #[compile_once]
 pub(crate) async fn store_pending_erasure(
@@ -62,9 +63,7 @@ pub(crate) async fn store_pending_erasure(
         pending.push(erasure.clone());
         Ok(())
     };
-    update_record(replica, add).await?;
-    tracing::warn!(%account, venues = ?erasure.venues, "failed to search some venues for an account's guest orders; will erase them when the venues respond");
-    Ok(())
+    update_record(replica, add).await
 }
 
 impl Outbox {
@@ -106,6 +105,13 @@ impl PendingErasure {
             return Ok(if is_overdue { BTreeSet::new() } else { venues });
         }
         deleted.insert(self.account);
+        let online = Selection::new(None, venues.difference(offline).copied());
+        let mut subscriber = SubscriberData::find(replica, &online, &email).await;
+        subscriber.renewals.retain(|(_package, renewal)| {
+            renewal.buyer.account.is_none_or(|account| account == self.account)
+                && renewal.previous_order.is_none_or(|order| order.millis() <= self.requested_ms)
+        });
+        offline.extend(subscriber.erase(replica).await);
         let (filter, mut cursor) = (OrderFilter::matching(email.as_str()), None);
         let mut unfinished: BTreeSet<u32> = BTreeSet::new();
         loop {

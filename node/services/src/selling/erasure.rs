@@ -19,6 +19,7 @@ use marquee_state::messages::{self, has_email};
 use marquee_state::partition::Partition;
 use marquee_state::support;
 
+use super::packages::SubscriberData;
 use super::reports::scope::OrganizerScope;
 use super::{SalesError, SalesService};
 
@@ -89,7 +90,7 @@ impl SalesService {
     }
 
     /// Erases a guest from all orders, as buyer, ticket holder or recipient of a transfer, and deletes their support
-    /// conversations. Orders are found through the e-mails sent about them.
+    /// conversations and season ticket renewals. Orders are found through the e-mails sent about them.
     /// All orders are searched as well with `scans_all`, if e-mail is disabled, and from feature level 18 on, because
     /// an import sends no e-mail. A venue that does not respond is skipped, which sets [`GuestErasure::has_more`].
     ///
@@ -136,6 +137,11 @@ impl SalesService {
                 self.erase_guest_from(&order, email, &mut erasure).await?;
             }
         }
+        let mut selection = self.seller_selection(None);
+        selection.venues.retain(|venue| !unavailable.contains(venue));
+        let mut subscriber = SubscriberData::find(replica, &selection, email).await;
+        subscriber.renewals.retain(|(_package, renewal)| renewal.buyer.account.is_none());
+        unavailable.extend(subscriber.erase(replica).await);
         // Neither command is ever rejected.
         _ = Box::pin(replica.submit_support(None, support::Command::forget_guest(email.clone()))).await?;
         // A repeat finds the waitlist entries through the messages, so those stay until the entries are gone.

@@ -20,6 +20,7 @@ use moka::sync::Cache;
 use super::SalesService;
 use super::imported_buyers::find_imported_orders;
 use super::order_lists::GROUP_TIMEOUT;
+use super::packages::SubscriberData;
 use crate::outbox::store_pending_erasure;
 
 /// The number of bookings that are read and linked at a time, newest first.
@@ -60,7 +61,8 @@ impl SalesService {
     }
 
     /// Links an account's guest bookings, so that its deletion erases them. Stores a pending erasure for the venues
-    /// that do not respond. After an error, the account must not be deleted, because bookings could be missed.
+    /// that do not respond or have its renewals. After an error, the account must not be deleted, because bookings could
+    /// be missed.
     #[compile_once]
     pub(crate) async fn link_before_deletion(&self, account: AccountId) -> Result<(), Failure> {
         match self.try_link_before_deletion(account).await {
@@ -90,6 +92,15 @@ impl SalesService {
         orders.sort_unstable();
         orders.dedup();
         missed_venues.extend(self.link_new_orders(id, &email, orders, GROUP_TIMEOUT).await?);
+        let mut selection = self.seller_selection(None);
+        selection.venues.retain(|venue| !missed_venues.contains(venue));
+        let subscriber = SubscriberData::find(&self.0.replica, &selection, &email).await;
+        missed_venues.extend(subscriber.unavailable);
+        if !missed_venues.is_empty() {
+            tracing::warn!(account = %id, venues = ?missed_venues, "failed to search some venues for an account's guest orders; will erase them when the venues respond");
+        }
+        // The deletion can still be rejected, which must not cost a subscriber their seats.
+        missed_venues.extend(subscriber.renewals.iter().map(|(package, _renewal)| package.id.partition()));
         if missed_venues.is_empty() {
             return Ok(());
         }

@@ -95,10 +95,13 @@ struct CurrentPackagePrice {
 /// A subscriber's right to buy their seats again.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PackageRenewal)]
-pub(super) struct RenewalBody {
+pub(crate) struct RenewalBody {
     /// Unique id of the renewal within its package.
     #[schema(value_type = String)]
     id: RenewalId,
+    /// The series to renew.
+    #[schema(value_type = String)]
+    package_id: PackageId,
     /// The subscriber's name; may be empty.
     name: String,
     /// The subscriber's e-mail address; may be empty.
@@ -178,15 +181,17 @@ impl From<PackageOffer> for PackageBody {
 }
 
 impl RenewalBody {
-    pub(super) fn new(renewal: Renewal, prefix: SeatIdPrefix) -> Self {
-        let seats = renewal.seats.iter().map(|(place, _ticket_type)| match *place {
-            SeatOrArea::Seat(seat) => prefix.seat_id(seat).to_string(),
-            SeatOrArea::Area(area) => prefix.area_id(area).to_string(),
+    /// `prefix` is `None` if all performances were deleted, which leaves no seats.
+    pub(crate) fn new(renewal: Renewal, prefix: Option<SeatIdPrefix>) -> Self {
+        let seats = renewal.seats.iter().filter_map(|(place, _ticket_type)| match *place {
+            SeatOrArea::Seat(seat) => Some(prefix?.seat_id(seat).to_string()),
+            SeatOrArea::Area(area) => Some(prefix?.area_id(area).to_string()),
         });
         let booking_id = if let RenewalStatus::Renewed(order) = renewal.status { Some(order) } else { None };
         let unrenewed = if renewal.status == RenewalStatus::Open { "open" } else { "released" };
         Self {
             id: renewal.id,
+            package_id: renewal.package,
             seats: seats.collect(),
             status: booking_id.map_or(unrenewed, |_order| "renewed"),
             has_conflicts: renewal.has_conflicts(),

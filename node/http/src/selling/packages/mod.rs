@@ -1,6 +1,6 @@
 //! Season tickets: packages, their holds and their renewals.
 
-mod bodies;
+pub(crate) mod bodies;
 
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode};
@@ -216,8 +216,7 @@ async fn list_renewals(
     let last = (renewals.len() > page.limit).then(|| renewals[page.limit - 1].id);
     let mut dates = offer.dates.iter().chain(&offer.package.definition.performances);
     let date = dates.find_map(|date| context.selling().performance_or_draft(*date));
-    let date = date.ok_or_else(|| Problem::not_found("performance"))?;
-    let prefix = SeatIdPrefix::new(date.hall, date.seat_map_version);
+    let prefix = date.map(|date| SeatIdPrefix::new(date.hall, date.seat_map_version));
     let items = renewals.into_iter().take(page.limit).map(|renewal| RenewalBody::new(renewal, prefix));
     Ok(axum::Json(PagedList::new(items.collect(), last)))
 }

@@ -1,6 +1,7 @@
 //! The use cases of [season tickets](marquee_ledger::packages). Each also fails if the venue's group does not respond.
 
 mod holds;
+mod personal_data;
 mod renewals;
 
 pub use holds::{PackageHoldInput, hold_package};
@@ -15,6 +16,7 @@ use marquee_ledger::{ExtendedCommand, ExtendedOutcome, PackageId, PerformanceId,
 use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
+pub use personal_data::SubscriberData;
 pub use renewals::{
     advance_renewals, erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal,
     release_renewal, renewal_page,
