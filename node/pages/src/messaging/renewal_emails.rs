@@ -14,7 +14,8 @@ use crate::messaging::emails::{EmailContent, EmailListItem};
 use crate::selling::packages::ShopPackage;
 use crate::selling::packages::renewal::{RenewalOffer, renewal_path};
 
-/// Returns `None` if the renewal has ended or was erased.
+/// Returns `None` if the renewal has ended or was erased. While the series has no public performance, an error
+/// postpones the e-mail.
 pub(super) async fn compose_renewal(
     app: &App,
     texts: Texts,
@@ -31,9 +32,8 @@ pub(super) async fn compose_renewal(
     let Some(renewal) = found.pop().filter(|renewal| has_email(&renewal.buyer, &draft.to)) else {
         return Ok(None);
     };
-    let Some(package) = ShopPackage::new(app, packages::public_package(app, package).await?) else {
-        return Ok(None);
-    };
+    let package = ShopPackage::new(app, packages::public_package(app, package).await?)
+        .ok_or_else(|| Problem::not_found("performance"))?;
     let offer = RenewalOffer { package, renewal };
     if !offer.is_open(app) {
         return Ok(None);

@@ -112,8 +112,12 @@ async fn process_package(
     if !can_send {
         notified.remove(&package.id);
     } else if notified.get(&package.id) != Some(&progress) {
-        notify_subscribers(replica, package, now_ms).await?;
-        notified.insert(package.id, progress);
+        // A queued e-mail is given up after a few days, so none is queued while its link would not work.
+        let offer = read_ledger(replica, |ledger| ledger.package_offer(package.clone(), now_ms))?;
+        if !offer.dates.is_empty() && packages::published(selling, offer).is_some() {
+            notify_subscribers(replica, package, now_ms).await?;
+            notified.insert(package.id, progress);
+        }
     }
     Ok(())
 }

@@ -22,6 +22,7 @@ pub use renewals::{
     release_renewal, renewal_page,
 };
 
+use super::SalesService;
 use super::baskets::basket_problem;
 use crate::{NodeServices, Problem, RequestContext, access, kinds};
 
@@ -36,7 +37,7 @@ pub async fn public_packages(node: &dyn NodeServices, venue: u32) -> Result<Vec<
     offers.retain(|offer| {
         !offer.prices.is_empty() && replica.now_ms() < offer.package.definition.on_sale_until_ms
     });
-    Ok(offers.into_iter().filter_map(|offer| published(node, offer)).collect())
+    Ok(offers.into_iter().filter_map(|offer| published(node.selling(), offer)).collect())
 }
 
 /// Returns a published package, even outside its sales period.
@@ -46,7 +47,7 @@ pub async fn public_packages(node: &dyn NodeServices, venue: u32) -> Result<Vec<
 #[compile_once]
 pub async fn public_package(node: &dyn NodeServices, id: PackageId) -> Result<PackageOffer, Problem> {
     let offer = find_package(node.replica(), id).await?;
-    Ok(published(node, offer).ok_or(PackageRefusal::Unknown)?)
+    Ok(published(node.selling(), offer).ok_or(PackageRefusal::Unknown)?)
 }
 
 /// Returns the packages at a venue that the caller may view as staff.
@@ -189,10 +190,15 @@ fn covers(grant: &Grant, package: &Package) -> bool {
 }
 
 /// Hides a package while one of its remaining performances is a draft, only planned, or taken down.
-fn published(node: &dyn NodeServices, offer: PackageOffer) -> Option<PackageOffer> {
+pub(super) fn published(selling: &SalesService, offer: PackageOffer) -> Option<PackageOffer> {
     let is_published = |id: &PerformanceId| {
-        node.selling().performance_details(*id).is_some()
-            && node.replica().catalog_cache().read().allows(Capability::BePublic, Resource::Performance(*id))
+        selling.performance_details(*id).is_some()
+            && selling
+                .0
+                .replica
+                .catalog_cache()
+                .read()
+                .allows(Capability::BePublic, Resource::Performance(*id))
     };
     (offer.dates.iter().all(is_published) && offer.package.definition.performances.iter().any(is_published))
         .then_some(offer)

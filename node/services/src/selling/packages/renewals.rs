@@ -101,7 +101,7 @@ pub async fn import_subscribers(
 pub async fn invite_subscribers(context: &RequestContext, id: PackageId) -> Result<(), Problem> {
     let offer = authorize_package(context, Permission::EditCatalog, id).await?;
     context.require_capability(Capability::Operate, offer.package.seller)?;
-    if published(context.node(), offer).is_none() {
+    if published(context.selling(), offer).is_none() {
         return Err(Problem::invalid(
             "",
             "publish all performances of the series before you invite its subscribers",
