@@ -112,7 +112,7 @@ impl ProblemText {
 }
 
 /// English field errors and the message keys of their translations.
-const FIELD_ERROR_TRANSLATIONS: [(&str, &str); 12] = [
+const FIELD_ERROR_TRANSLATIONS: [(&str, &str); 16] = [
     ("must be a mobile number with its country code", "wrong-number"),
     ("must be an e-mail address, such as name@example.com", "wrong-email"),
     ("must be one line of 1 to 200 characters", "wrong-line"),
@@ -128,6 +128,10 @@ const FIELD_ERROR_TRANSLATIONS: [(&str, &str); 12] = [
     ("must contain a subject", "wrong-subject"),
     ("must contain a message", "wrong-message"),
     ("is not a booking number; omit it if you have none", "wrong-booking"),
+    ("only the box office can renew with other seats", "renewal-other-seats"),
+    ("publish all performances of the series", "renewals-stage-unpublished"),
+    ("to change the tickets of a package", "season-choose-again"),
+    ("a season ticket can only be exchanged within its event", "season-exchange-event"),
 ];
 
 /// Validation errors for the filters of the event list.

@@ -26,6 +26,8 @@ season-same-types = Wählen Sie wie zuvor { $types }.
 season-queue = Betreten Sie den Warteraum in einem neuen Tab. Wenn Sie an der Reihe sind, wählen Sie hier Ihre Plätze.
 season-next = Nächste Vorstellung
 season-terms = Abonnements werden nicht erstattet. Vom Start des Einzelverkaufs bis zur Frist einer Vorstellung können Sie deren Tickets gegen einen anderen Termin derselben Veranstaltung tauschen. Wird eine Vorstellung abgesagt, erhalten Sie deren Anteil am Preis zurück.
+season-choose-again = Um diese Tickets zu ändern, entfernen Sie das Abo und wählen Sie es erneut.
+season-exchange-event = Ein Abo-Ticket können Sie nur gegen einen anderen Termin derselben Veranstaltung tauschen.
 season-exchange-until = Die Tickets für diese Vorstellung können Sie bis { $until } tauschen.
 season-exchange-note = Ihr Abo-Preis bleibt. Für einen teureren Platz oder Termin zahlen Sie die Differenz, für einen günstigeren wird nichts erstattet. Zeigen Sie am Einlass die neuen Tickets.
 season-code = Dieser Code gilt für je einen Eintritt zu jeder Vorstellung Ihrer Reihe.
@@ -56,6 +58,8 @@ season-fault-performances = Wählen Sie 2 bis { $max } Vorstellungen in einer W�
 season-fault-maps = Die Vorstellungen einer Reihe brauchen denselben Saal und dieselbe Version des Saalplans.
 season-fault-prices = Geben Sie 1 bis { $max } Preise ein, nur für Kategorien und Ticketarten der gewählten Vorstellungen.
 season-fault-minimum = Geben Sie 2 bis { $max } ein und wählen Sie Termine von mindestens so vielen Veranstaltungen.
+season-fault-renewal = Wählen Sie eine andere Reihe derselben Spielstätte.
+season-fault-count = Eine Spielstätte kann { $max } Abos haben. Löschen Sie eines ohne Abonnenten.
 season-fault-period = Der Verkauf muss nach seinem Beginn enden.
 
 renewal-title = Abonnement verlängern

@@ -26,6 +26,8 @@ season-same-types = Choose { $types }, as before.
 season-queue = Join the waiting room in a new tab. When it is your turn, return here and choose your seats.
 season-next = Next performance
 season-terms = Season tickets are non-refundable. Once single tickets are on sale and until a performance’s deadline, you can exchange its tickets for another date of the same event. If a performance is canceled, you get its share of the price back.
+season-choose-again = To change these tickets, remove the season ticket and choose it again.
+season-exchange-event = You can exchange a season ticket only for another date of the same event.
 season-exchange-until = You can exchange the tickets for this performance until { $until }.
 season-exchange-note = You keep your season price. A more expensive seat or date costs the difference, and a cheaper one is not refunded. At the door, show the new tickets.
 season-code = This code admits once to each performance of your series.
@@ -56,6 +58,8 @@ season-fault-performances = Select 2 to { $max } performances with one currency,
 season-fault-maps = The performances of a series need the same hall and seat map version.
 season-fault-prices = Enter 1 to { $max } prices, only for categories and ticket types that the selected performances sell.
 season-fault-minimum = Enter 2 to { $max }, and select dates of at least that many events.
+season-fault-renewal = Select another series of the same venue.
+season-fault-count = A venue can have { $max } season tickets. Delete one that has no subscribers.
 season-fault-period = The sale must end after it begins.
 
 renewal-title = Renew your seats

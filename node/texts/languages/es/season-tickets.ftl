@@ -26,6 +26,8 @@ season-same-types = Elija { $types }, como antes.
 season-queue = Entre en la sala de espera en otra pestaña. Cuando sea su turno, vuelva aquí y elija sus butacas.
 season-next = Siguiente función
 season-terms = Los abonos no son reembolsables. Desde que se venden entradas sueltas y dentro del plazo de cada función, puede cambiar sus entradas por otra fecha del mismo evento. Si se cancela una función, recibirá su parte del precio.
+season-choose-again = Para cambiar estas entradas, quite el abono y vuelva a elegirlo.
+season-exchange-event = Una entrada de abono solo se puede cambiar por otra fecha del mismo evento.
 season-exchange-until = Puede cambiar las entradas de esta función hasta el { $until }.
 season-exchange-note = Conserva el precio del abono. Si la butaca o la fecha es más cara, paga la diferencia; si es más barata, no hay reembolso. En la puerta, muestre las entradas nuevas.
 season-code = Este código permite entrar una vez a cada función de su serie.
@@ -56,6 +58,8 @@ season-fault-performances = Seleccione de 2 a { $max } funciones con la misma mo
 season-fault-maps = Las funciones de una serie necesitan la misma sala y versión del plano.
 season-fault-prices = Escriba de 1 a { $max } precios, solo para categorías y tipos de entrada de las funciones elegidas.
 season-fault-minimum = Escriba de 2 a { $max } y seleccione fechas de al menos ese número de eventos.
+season-fault-renewal = Seleccione otra serie del mismo recinto.
+season-fault-count = Un recinto puede tener { $max } abonos. Elimine uno que no tenga abonados.
 season-fault-period = La venta debe terminar después de empezar.
 
 renewal-title = Renueve sus butacas
