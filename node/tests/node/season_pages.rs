@@ -135,6 +135,9 @@ async fn a_choice_is_held_only_after_its_last_step() {
     assert_shows(&too_many, 422, &["at least that many events"]);
     let mistake = format!("/organizer{}", season.create(&[]).await);
     let mut seller = organizer_browser(&show.house);
+    let filtered = seller.get(&format!("{NEW}?event={}", season.plays[1].0)).await;
+    assert_shows(&filtered, 200, &["Filter by event", season.plays[1].1.as_str()]);
+    assert!(!body_text(&filtered).contains(&season.plays[0].1));
     let form = seller.get(&mistake).await;
     assert_shows(&seller.submit_once(&form, &format!("{mistake}/deletion"), &[]).await, 303, &[]);
     let package = season.create(&[("kind", "choice"), ("min_events", "2")]).await;

@@ -1,6 +1,6 @@
 //! The form that creates or edits a package, including its renewal period.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use askama::Template;
@@ -17,7 +17,7 @@ use marquee_ledger::packages::{
     RenewalTerms,
 };
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{PackageId, PerformanceId};
+use marquee_ledger::{EventId, OrganizationId, PackageId, PerformanceId, VenueId};
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_state::catalog::entity::{PriceCategory, Venue};
 
@@ -40,7 +40,7 @@ const IMPORTED: &str = "import";
 
 #[derive(Template)]
 #[template(path = "packages/form.html")]
-struct PackageFormPage {
+struct PackageFormPage<'f> {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
     heading: String,
@@ -48,6 +48,18 @@ struct PackageFormPage {
     form: FormView,
     /// The URL that deletes a stored package.
     deletion: Option<String>,
+    venue: VenueId,
+    schedule: &'f Schedule,
+}
+
+/// The upcoming performances that the form offers. The URL's `event` parameters narrow them.
+#[derive(Default)]
+struct Schedule {
+    offered: BTreeSet<PerformanceId>,
+    is_truncated: bool,
+    events: BTreeMap<EventId, FieldOption>,
+    /// The query that repeats the filter, with its `?`. Empty without a filter.
+    filter: String,
 }
 
 /// The choices that the form offers at one venue.
@@ -57,6 +69,7 @@ struct PackageForm {
     can_delete: bool,
     venue: Arc<Venue>,
     zone: TimeZone,
+    schedule: Schedule,
     /// The upcoming performances and those of the stored package, earliest first.
     dates: Vec<PerformanceDetails>,
     categories: Vec<PriceCategory>,
@@ -66,29 +79,32 @@ struct PackageForm {
 }
 
 pub(crate) async fn show_new(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
-    PackageForm::load(page_context, None, &FormValues::from_query(&uri).get("venue")).await?.show()
+    PackageForm::load(page_context, None, &uri, &FormValues::from_query(&uri).get("venue")).await?.show()
 }
 
 pub(crate) async fn create(
     page_context: PageContext,
+    uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    PackageForm::load(page_context, None, &posted.form.get("venue")).await?.submit(&posted).await
+    PackageForm::load(page_context, None, &uri, &posted.form.get("venue")).await?.submit(&posted).await
 }
 
 pub(crate) async fn show_stored(
     page_context: PageContext,
     Id(id): Id<PackageId>,
+    uri: Uri,
 ) -> Result<Response, Problem> {
-    PackageForm::load(page_context, Some(id), "").await?.show()
+    PackageForm::load(page_context, Some(id), &uri, "").await?.show()
 }
 
 pub(crate) async fn update(
     page_context: PageContext,
     Id(id): Id<PackageId>,
+    uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    PackageForm::load(page_context, Some(id), "").await?.submit(&posted).await
+    PackageForm::load(page_context, Some(id), &uri, "").await?.submit(&posted).await
 }
 
 pub(crate) async fn delete(
@@ -100,9 +116,39 @@ pub(crate) async fn delete(
     Ok(redirect_to(LIST_PATH))
 }
 
+impl Schedule {
+    fn load(page_context: &PageContext, seller: OrganizationId, venue: VenueId, uri: &Uri) -> Self {
+        let values = FormValues::from_query(uri).get_all("event");
+        let chosen: BTreeSet<EventId> = values.iter().filter_map(|id| id.parse().ok()).collect();
+        let query = uri.query().filter(|_query| !chosen.is_empty());
+        let mut schedule =
+            Self { filter: query.map(|query| format!("?{query}")).unwrap_or_default(), ..Self::default() };
+        let catalog = page_context.app.replica.catalog_cache().read();
+        let upcoming = catalog.organization_schedule(seller, page_context.app.now_ms()..u64::MAX);
+        for date in upcoming.filter(|date| date.venue == venue && date.status == PerformanceStatus::Scheduled)
+        {
+            let Some(event) = catalog.event_or_draft(date.event) else { continue };
+            let is_chosen = chosen.contains(&event.id);
+            let option =
+                || FieldOption { is_chosen, ..FieldOption::new(event.id.to_string(), &event.facts.title) };
+            schedule.events.entry(event.id).or_insert_with(option);
+            if is_chosen || chosen.is_empty() {
+                schedule.is_truncated = schedule.offered.len() == OFFERED_PERFORMANCES;
+                schedule.offered.extend((!schedule.is_truncated).then_some(date.id));
+            }
+        }
+        schedule
+    }
+}
+
 impl PackageForm {
     /// A new package belongs to `venue`, which defaults to the organization's first one.
-    async fn load(page_context: PageContext, id: Option<PackageId>, venue: &str) -> Result<Self, Problem> {
+    async fn load(
+        page_context: PageContext,
+        id: Option<PackageId>,
+        uri: &Uri,
+        venue: &str,
+    ) -> Result<Self, Problem> {
         let organizer = OrganizerContext::authorize(page_context)?;
         let context = organizer.page_context.context();
         let stored = match id {
@@ -128,17 +174,9 @@ impl PackageForm {
         let mut earlier: Vec<Package> = others.into_iter().map(|offer| offer.package).collect();
         earlier.retain(|other| other.is_series() && other.seller == seller && Some(other.id) != id);
 
-        let catalog = context.replica().catalog_cache().read();
-        let zone = catalog.time_zone(venue.id);
-        let mut ids: BTreeSet<PerformanceId> = catalog
-            .organization_schedule(seller, context.now_ms()..u64::MAX)
-            .filter(|performance| {
-                performance.venue == venue.id && performance.status == PerformanceStatus::Scheduled
-            })
-            .take(OFFERED_PERFORMANCES)
-            .map(|performance| performance.id)
-            .collect();
-        drop(catalog);
+        let zone = context.replica().catalog_cache().read().time_zone(venue.id);
+        let schedule = Schedule::load(&organizer.page_context, seller, venue.id, uri);
+        let mut ids = schedule.offered.clone();
         ids.extend(stored.iter().flat_map(|package| &package.definition.performances));
         let mut dates: Vec<_> =
             ids.into_iter().filter_map(|id| context.selling().performance_details_or_draft(id)).collect();
@@ -155,7 +193,18 @@ impl PackageForm {
             .flat_map(|package| &package.definition.prices)
             .map(|price| price.ticket_type.clone());
         let ticket_types = ticket_types.chain(priced).filter(|key| seen.insert(key.clone())).collect();
-        Ok(Self { organizer, stored, can_delete, venue, zone, dates, categories, ticket_types, earlier })
+        Ok(Self {
+            organizer,
+            stored,
+            can_delete,
+            venue,
+            zone,
+            schedule,
+            dates,
+            categories,
+            ticket_types,
+            earlier,
+        })
     }
 
     fn show(&self) -> Result<Response, Problem> {
@@ -270,7 +319,7 @@ impl PackageForm {
         definition
     }
 
-    fn build_page(&self, state: &FormState) -> PackageFormPage {
+    fn build_page(&self, state: &FormState) -> PackageFormPage<'_> {
         let localizer = &self.organizer.localizer;
         let kinds = vec![
             FieldOption::new("series", localizer.t("season-kind-series")),
@@ -334,7 +383,9 @@ impl PackageForm {
                 .map_or_else(|| localizer.t("season-new"), |package| package.definition.name.clone()),
             problem: state.problem_view(),
             deletion: self.can_delete.then(|| format!("{action}/deletion")),
-            form: FormView::new(localizer, action, groups, state)
+            venue: self.venue.id,
+            schedule: &self.schedule,
+            form: FormView::new(localizer, format!("{action}{}", self.schedule.filter), groups, state)
                 .with_hidden_field("venue", self.venue.id.to_string())
                 .with_cancel_link(LIST_PATH),
         }
