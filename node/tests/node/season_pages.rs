@@ -113,6 +113,12 @@ async fn a_series_sells_before_single_tickets_with_one_code_per_seat() {
     assert_eq!(Browser::on_host(&show.house.address, "other.test").get(&package).await.status, 404);
     let mut guest = Browser::on_host(&show.house.address, "own.test");
     assert_shows(&guest.get("/").await, 200, &[package.as_str(), "Save up to 20%"]);
+    for (event, is_included) in [(season.plays[0].0.clone(), true), (show.event.to_string(), false)] {
+        let page = guest.get(&format!("/events/{event}")).await;
+        assert_shows(&page, 200, &[]);
+        assert!(page.header("cache-control").starts_with("public"));
+        assert_eq!(body_text(&page).contains(&package), is_included);
+    }
     let overview = guest.get(&package).await;
     assert_shows(&overview, 200, &["Hamlet", "Medea", "Save $18.00"]);
     assert!(overview.header("cache-control").starts_with("public"));

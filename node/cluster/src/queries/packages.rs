@@ -1,7 +1,7 @@
 //! Reads season ticket packages and their renewals.
 
 use marquee_ledger::packages::{Package, PackageOffer, Renewal};
-use marquee_ledger::{OrderId, PackageId, RenewalId};
+use marquee_ledger::{EventId, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::has_email;
 use marquee_state::sales_index::SalesIndex;
@@ -16,6 +16,7 @@ use crate::replica::{Failure, Replica, Snapshot};
 pub struct PackagesQuery {
     venue: u32,
     id: Option<PackageId>,
+    event: Option<EventId>,
 }
 
 /// Fetches renewals in ascending order of id.
@@ -58,13 +59,19 @@ impl PackagesQuery {
     /// Selects all packages of a venue.
     #[must_use]
     pub const fn venue(venue: u32) -> Self {
-        Self { venue, id: None }
+        Self { venue, id: None, event: None }
+    }
+
+    /// Selects a venue's packages that include an event.
+    #[must_use]
+    pub const fn event(venue: u32, event: EventId) -> Self {
+        Self { venue, id: None, event: Some(event) }
     }
 
     /// Selects one package.
     #[must_use]
     pub const fn one(id: PackageId) -> Self {
-        Self { venue: id.partition(), id: Some(id) }
+        Self { venue: id.partition(), id: Some(id), event: None }
     }
 }
 
@@ -94,10 +101,17 @@ impl ReadQuery for PackagesQuery {
 
     fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let ledger = state.ledger()?;
-        let packages = match self.id {
+        let mut packages = match self.id {
             Some(id) => Vec::from_iter(ledger.package(id)?),
             None => ledger.packages(self.venue)?,
         };
+        if let Some(event) = self.event {
+            let catalog = replica.catalog_cache().read();
+            let is_of_event = |id: &PerformanceId| {
+                catalog.performance_or_draft(*id).is_some_and(|date| date.event == event)
+            };
+            packages.retain(|package| package.definition.performances.iter().any(is_of_event));
+        }
         let offers = packages.into_iter().map(|package| ledger.package_offer(package, replica.now_ms()));
         Ok(offers.collect::<Result<Vec<_>, _>>()?)
     }

@@ -135,7 +135,7 @@ pub(crate) async fn list_events(
     } else {
         Vec::new()
     };
-    let packages = PackageCard::list(&page_context, &shop, &venues).await;
+    let packages = PackageCard::list(&page_context, &shop, &venues, None).await;
     let limit = if billboard.shelves.is_empty() { PAGE_SIZE } else { PAGE_SIZE_WITH_SHELVES };
     let (cards, next, is_nothing_near) = {
         let catalog = page_context.app.replica.catalog_cache().read();

@@ -107,6 +107,7 @@ struct SalesServiceInner {
     guesses: code_guesses::GuessLimiter,
     previews: early_refusal::Previews,
     import_searches: guest_linking::ImportSearches,
+    event_packages: packages::EventPackages,
     size_locks: [tokio::sync::RwLock<()>; hold_resizing::SIZE_LOCKS],
 }
 
@@ -231,6 +232,7 @@ impl SalesService {
             guesses: code_guesses::GuessLimiter::default(),
             previews: early_refusal::Previews::default(),
             import_searches: guest_linking::ImportSearches::new(),
+            event_packages: packages::EventPackages::new(),
             size_locks: std::array::from_fn(|_index| tokio::sync::RwLock::new(())),
         }))
     }

@@ -29,11 +29,12 @@ use crate::catalog::performer::PerformerView;
 use crate::catalog::reviews::{self, ReviewFormView};
 use crate::catalog::sale_state::event_sale_notice;
 use crate::catalog::venue::VenueSummary;
+use crate::selling::packages::overview::PackageCard;
 use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
 /// Maximum number of performances in the structured data for search engines.
 const JSON_LD_PERFORMANCES_MAX: usize = 60;
-/// Maximum number of venues shown with directions.
+/// Maximum number of venues shown with directions and packages.
 const VENUES_SHOWN_MAX: usize = 3;
 
 #[derive(Template)]
@@ -63,6 +64,7 @@ pub(crate) struct EventPage {
     /// published event.
     preview_key: String,
     houses: Vec<VenueSummary>,
+    packages: Vec<PackageCard>,
     address: String,
     /// Image for link previews, if one was uploaded.
     shared_picture: Option<String>,
@@ -172,6 +174,10 @@ pub(crate) async fn build_event_page(
     );
     let copy = page_context.app.replica.catalog_cache();
     let dates = PerformanceBatch::select(&copy.read(), id, excerpt, now_ms);
+    let mut venues = dates.venues.clone();
+    venues.retain(|venue| dates.only.is_none_or(|only| only == *venue));
+    venues.truncate(VENUES_SHOWN_MAX);
+    let packages = PackageCard::list(page_context, shop, &venues, Some(id)).await;
     let ids: Vec<_> = dates.shown.iter().map(|shown| shown.id).collect();
     let free = page_context.app.selling.availability(&ids)?;
     let full = ids.iter().zip(&free).filter(|(_id, free)| free.is_some_and(|free| free.free == 0));
@@ -186,7 +192,6 @@ pub(crate) async fn build_event_page(
         .ok_or_else(|| Problem::not_found("event"))?;
     frame.address = page_context.event_url(event);
     let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
-    let houses = dates.venues.iter().filter(|venue| dates.only.is_none_or(|only| only == **venue));
     let showtimes = Showtimes::new(&page_context.app, &catalog, texts, &dates, &free, now_ms);
     let can_remind = page_context.app.settings().cluster.mail.is_enabled() && !event.is_draft();
     Ok(EventPage {
@@ -212,9 +217,10 @@ pub(crate) async fn build_event_page(
         description: details::parse_description(&event.facts.description),
         summary: details::summarize_event(texts, event),
         facts: details::event_details(texts, &event.facts),
-        houses: houses
+        packages,
+        houses: venues
+            .iter()
             .filter_map(|venue| Some(VenueSummary::new(shop, catalog.venue(*venue)?)))
-            .take(VENUES_SHOWN_MAX)
             .collect(),
         remind: showtimes.waitlist_href().filter(|_href| can_remind),
         has_waitlist: can_remind,

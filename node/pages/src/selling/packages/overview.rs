@@ -75,16 +75,23 @@ struct PriceRow {
 }
 
 impl PackageCard {
-    /// Returns the cards of a shop's packages at these venues.
-    pub(crate) async fn list(page_context: &PageContext, shop: &Shop, venues: &[VenueId]) -> Vec<Self> {
+    /// Returns the cards of a shop's packages at these venues, optionally only of those that still include an event.
+    pub(crate) async fn list(
+        page_context: &PageContext,
+        shop: &Shop,
+        venues: &[VenueId],
+        event: Option<EventId>,
+    ) -> Vec<Self> {
         let app = &page_context.app;
         let mut queries = Vec::new();
         for venue in venues.iter().take(VENUES_MAX) {
             if !app.is_box_office_only(venue.partition()) {
-                queries.push(tokio::time::timeout(
-                    VENUE_TIMEOUT,
-                    packages::public_packages(app, venue.partition()),
-                ));
+                queries.push(tokio::time::timeout(VENUE_TIMEOUT, async move {
+                    match event {
+                        Some(event) => packages::event_packages(app, venue.partition(), event).await,
+                        None => packages::public_packages(app, venue.partition()).await,
+                    }
+                }));
             }
         }
         let answers = join_all(queries).await;
@@ -94,6 +101,7 @@ impl PackageCard {
             .flatten()
             .filter_map(|offer| ShopPackage::new(app, offer))
             .filter(|package| shop.includes(&package.dates[0].event))
+            .filter(|package| event.is_none_or(|id| package.dates.iter().any(|date| date.event.id == id)))
             .map(|package| Self::new(page_context, &package))
             .collect()
     }

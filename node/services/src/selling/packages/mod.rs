@@ -4,6 +4,8 @@ mod holds;
 mod personal_data;
 mod renewals;
 
+use std::time::Duration;
+
 pub use holds::{PackageHoldInput, hold_package};
 use marquee_cluster::audit_notes;
 use marquee_cluster::queries::packages::PackagesQuery;
@@ -12,10 +14,13 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::packages::{
     Package, PackageAction, PackageCommand, PackageDefinition, PackageOffer, PackageRefusal,
 };
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, PackageId, PerformanceId, RequestKey, levels};
+use marquee_ledger::{
+    EventId, ExtendedCommand, ExtendedOutcome, PackageId, PerformanceId, RequestKey, levels,
+};
 use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
+use moka::sync::Cache;
 pub use personal_data::SubscriberData;
 pub use renewals::{
     advance_renewals, erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal,
@@ -26,14 +31,49 @@ use super::SalesService;
 use super::baskets::basket_problem;
 use crate::{NodeServices, Problem, RequestContext, access, kinds};
 
+/// The recent results of [`event_packages`], by venue and event.
+pub(super) struct EventPackages(Cache<(u32, EventId), Vec<PackageOffer>>);
+
+impl EventPackages {
+    pub(super) fn new() -> Self {
+        Self(Cache::builder().max_capacity(1_000).time_to_live(Duration::from_secs(10)).build())
+    }
+}
+
 /// Returns the published packages of a venue whose sale has not ended. The data may lag behind the leader's.
 #[compile_once]
 pub async fn public_packages(node: &dyn NodeServices, venue: u32) -> Result<Vec<PackageOffer>, Problem> {
+    query_public(node, venue, PackagesQuery::venue(venue)).await
+}
+
+/// Like [`public_packages`], for those that include an event. The result is cached for a few seconds.
+#[compile_once]
+pub async fn event_packages(
+    node: &dyn NodeServices,
+    venue: u32,
+    event: EventId,
+) -> Result<Vec<PackageOffer>, Problem> {
+    let cache = &node.selling().0.event_packages.0;
+    if let Some(offers) = cache.get(&(venue, event)) {
+        return Ok(offers);
+    }
+    // Other visitors get no packages meanwhile, so that they do not wait for a venue that is offline.
+    cache.insert((venue, event), Vec::new());
+    let offers = query_public(node, venue, PackagesQuery::event(venue, event)).await?;
+    cache.insert((venue, event), offers.clone());
+    Ok(offers)
+}
+
+async fn query_public(
+    node: &dyn NodeServices,
+    venue: u32,
+    query: PackagesQuery,
+) -> Result<Vec<PackageOffer>, Problem> {
     let replica = node.replica();
     if replica.feature_level() < levels::PACKAGES {
         return Ok(Vec::new());
     }
-    let mut offers = replica.query_nearest(Partition::Venue(venue), PackagesQuery::venue(venue)).await?;
+    let mut offers = replica.query_nearest(Partition::Venue(venue), query).await?;
     offers.retain(|offer| {
         !offer.prices.is_empty() && replica.now_ms() < offer.package.definition.on_sale_until_ms
     });
