@@ -12,7 +12,7 @@ use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::inventory::NO_OWNER;
 use crate::office::counter_pricing::PricedSale;
 use crate::office::rows::OfficeRows;
-use crate::order::{Order, TicketStatus};
+use crate::order::Order;
 use crate::packages::{
     MAX_SERIES_DATES, Package, PackageDate, PackageRefusal, PackageSale, PricedSet, Renewal, RenewalStatus,
     Subscription,
@@ -135,9 +135,7 @@ impl LedgerEntry<'_> {
 
     /// Returns the indices of the tickets that are valid, or whose latest replacement is.
     pub(super) fn active_tickets(&self, order: &Order) -> Result<Vec<usize>, FatalError> {
-        let is_valid =
-            |index: &usize| order.was_booked() && order.tickets[*index].status == TicketStatus::Valid;
-        let mut active: Vec<usize> = (0..order.tickets.len()).filter(is_valid).collect();
+        let mut active = if order.was_booked() { order.valid_ticket_indices() } else { Vec::new() };
         for later in order.successors() {
             let Some(new) = tables::read_order(&*self.tables.orders, later.order)? else { continue };
             for position in self.active_tickets(&new)? {

@@ -56,16 +56,10 @@ impl SubscriberQuery {
 }
 
 impl PackagesQuery {
-    /// Selects all packages of a venue.
+    /// Selects a venue's packages that include an event, or all for `None`.
     #[must_use]
-    pub const fn venue(venue: u32) -> Self {
-        Self { venue, id: None, event: None }
-    }
-
-    /// Selects a venue's packages that include an event.
-    #[must_use]
-    pub const fn event(venue: u32, event: EventId) -> Self {
-        Self { venue, id: None, event: Some(event) }
+    pub const fn venue(venue: u32, event: Option<EventId>) -> Self {
+        Self { venue, id: None, event }
     }
 
     /// Selects one package.

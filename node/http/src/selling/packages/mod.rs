@@ -82,7 +82,7 @@ async fn list_packages(
     if context.replica().catalog_cache().read().venue(venue).is_none() {
         return Err(Problem::not_found("venue"));
     }
-    let mut offers = packages::public_packages(context.node(), venue.partition()).await?;
+    let mut offers = packages::public_packages(context.node(), venue.partition(), None).await?;
     if context.claims.is_some() {
         offers.extend(packages::managed_packages(&context, venue.partition()).await?);
         offers.sort_by_key(|offer| offer.package.id);

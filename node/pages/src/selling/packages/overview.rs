@@ -1,7 +1,5 @@
 //! `/packages/{id}`: a package's performances and prices. Also the cards that lead there.
 
-use std::time::Duration;
-
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
@@ -24,8 +22,6 @@ use crate::web::visit::{PageContext, PageLayout};
 
 /// A storefront shows the packages of this many venues. Each venue's timetable shows its own.
 const VENUES_MAX: usize = 20;
-/// A list appears without the packages of a venue that takes longer to respond.
-const VENUE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The data of `packages/cards.html`.
 pub(crate) struct PackageCard {
@@ -86,18 +82,12 @@ impl PackageCard {
         let mut queries = Vec::new();
         for venue in venues.iter().take(VENUES_MAX) {
             if !app.is_box_office_only(venue.partition()) {
-                queries.push(tokio::time::timeout(VENUE_TIMEOUT, async move {
-                    match event {
-                        Some(event) => packages::event_packages(app, venue.partition(), event).await,
-                        None => packages::public_packages(app, venue.partition()).await,
-                    }
-                }));
+                queries.push(packages::listed_packages(app, venue.partition(), event));
             }
         }
         let answers = join_all(queries).await;
         answers
             .into_iter()
-            .filter_map(|answer| answer.ok()?.ok())
             .flatten()
             .filter_map(|offer| ShopPackage::new(app, offer))
             .filter(|package| shop.includes(&package.dates[0].event))

@@ -70,7 +70,7 @@ async fn used_at(replica: &Replica, seller: OrganizationId, venue: u32) -> u64 {
         tracing::warn!(venue, "failed to count a venue's imported e-mail addresses; continuing without them");
         return 0;
     };
-    let offers = query_packages(replica, venue, PackagesQuery::venue(venue)).await.unwrap_or_default();
+    let offers = query_packages(replica, venue, PackagesQuery::venue(venue, None)).await.unwrap_or_default();
     let own = offers.iter().filter(|offer| offer.package.seller == seller);
     let counts = imports.iter().map(|import| {
         if import.status == ImportStatus::Undone {

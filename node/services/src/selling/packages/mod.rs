@@ -31,7 +31,9 @@ use super::SalesService;
 use super::baskets::basket_problem;
 use crate::{NodeServices, Problem, RequestContext, access, kinds};
 
-/// The recent results of [`event_packages`], by venue and event.
+const LIST_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// The recent results of [`listed_packages`], by venue and event.
 pub(super) struct EventPackages(Cache<(u32, EventId), Vec<PackageOffer>>);
 
 impl EventPackages {
@@ -40,40 +42,40 @@ impl EventPackages {
     }
 }
 
-/// Returns the published packages of a venue whose sale has not ended. The data may lag behind the leader's.
+/// Returns the [`public_packages`] for a shop page, or none if the venue is slow to respond. Those of an event are
+/// cached for a few seconds, so that the crowd at an on-sale does not query the venue's group.
 #[compile_once]
-pub async fn public_packages(node: &dyn NodeServices, venue: u32) -> Result<Vec<PackageOffer>, Problem> {
-    query_public(node, venue, PackagesQuery::venue(venue)).await
-}
-
-/// Like [`public_packages`], for those that include an event. The result is cached for a few seconds.
-#[compile_once]
-pub async fn event_packages(
+pub async fn listed_packages(
     node: &dyn NodeServices,
     venue: u32,
-    event: EventId,
-) -> Result<Vec<PackageOffer>, Problem> {
+    event: Option<EventId>,
+) -> Vec<PackageOffer> {
     let cache = &node.selling().0.event_packages.0;
-    if let Some(offers) = cache.get(&(venue, event)) {
-        return Ok(offers);
+    if let Some(offers) = event.and_then(|event| cache.get(&(venue, event))) {
+        return offers;
     }
-    // Other visitors get no packages meanwhile, so that they do not wait for a venue that is offline.
-    cache.insert((venue, event), Vec::new());
-    let offers = query_public(node, venue, PackagesQuery::event(venue, event)).await?;
-    cache.insert((venue, event), offers.clone());
-    Ok(offers)
+    let answer = tokio::time::timeout(LIST_TIMEOUT, public_packages(node, venue, event)).await;
+    let offers = answer.ok().and_then(Result::ok).unwrap_or_default();
+    if let Some(event) = event {
+        cache.insert((venue, event), offers.clone());
+    }
+    offers
 }
 
-async fn query_public(
+/// Returns the published packages of a venue whose sale has not ended, optionally only those that include an event.
+/// The data may lag behind the leader's.
+#[compile_once]
+pub async fn public_packages(
     node: &dyn NodeServices,
     venue: u32,
-    query: PackagesQuery,
+    event: Option<EventId>,
 ) -> Result<Vec<PackageOffer>, Problem> {
     let replica = node.replica();
     if replica.feature_level() < levels::PACKAGES {
         return Ok(Vec::new());
     }
-    let mut offers = replica.query_nearest(Partition::Venue(venue), query).await?;
+    let mut offers =
+        replica.query_nearest(Partition::Venue(venue), PackagesQuery::venue(venue, event)).await?;
     offers.retain(|offer| {
         !offer.prices.is_empty() && replica.now_ms() < offer.package.definition.on_sale_until_ms
     });
@@ -94,7 +96,7 @@ pub async fn public_package(node: &dyn NodeServices, id: PackageId) -> Result<Pa
 #[compile_once]
 pub async fn managed_packages(context: &RequestContext, venue: u32) -> Result<Vec<PackageOffer>, Problem> {
     let claims = context.account()?;
-    let mut offers = query_packages(context.replica(), venue, PackagesQuery::venue(venue)).await?;
+    let mut offers = query_packages(context.replica(), venue, PackagesQuery::venue(venue, None)).await?;
     offers.retain(|PackageOffer { package, .. }| {
         let seller = Resource::AnyVenueOf(package.seller);
         context.is_allowed(Permission::View, seller)
