@@ -107,6 +107,14 @@ async fn a_series_sells_before_single_tickets_with_one_code_per_seat() {
     let rejected = season.save(NEW, &[("price.best.adult", "lots"), ("renewal", "import")]).await;
     assert_shows(&rejected, 422, &["fault-price.best.adult", "Enter a time in the future", "Fridays"]);
     let package = season.create(&[]).await;
+    let room = format!("/v1/performances/{}/waiting-room", season.plays[1].1);
+    let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
+    assert_eq!(
+        show.send("PUT", &room, &[("authorization", seller.as_str())], &json!({"require_account": false}))
+            .await
+            .status,
+        200
+    );
 
     give_host(&show.house.app, OrganizationId::from_owner(ORGANIZER), "own.test").await;
     give_host(&show.house.app, OrganizationId::from_owner(STRANGER), "other.test").await;

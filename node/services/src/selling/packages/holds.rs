@@ -57,6 +57,10 @@ pub async fn hold_package(
     let mut request = PackageHoldRequest::new(holder, secret, input.dates);
     request.renewal = input.renewal;
     for date in &dates {
+        // A waiting room issues no passes before single tickets go on sale.
+        if selling.performance(*date).is_some_and(|known| context.now_ms() < known.schedule.on_sale_from_ms) {
+            continue;
+        }
         let pass = input.passes.iter().find(|(id, _pass)| id == date).map(|(_id, pass)| pass.as_str());
         let admitted = admit_hold(context, pass, *date, key).await;
         let pass = admitted.map_err(|problem| problem.with_extension("performance_id", date.to_string()))?;

@@ -102,10 +102,7 @@ pub async fn invite_subscribers(context: &RequestContext, id: PackageId) -> Resu
     let offer = authorize_package(context, Permission::EditCatalog, id).await?;
     context.require_capability(Capability::Operate, offer.package.seller)?;
     if published(context.selling(), offer).is_none() {
-        return Err(Problem::invalid(
-            "",
-            "publish all performances of the series before you invite its subscribers",
-        ));
+        return Err(Problem::invalid("", "publish all performances of the series first"));
     }
     submit(context.replica(), None, id, PackageAction::Invite).await.map(drop)
 }
