@@ -22,9 +22,10 @@ def measure_preparation(run: Run) -> Figures:
         node = Node(space, run)
         other, *dates = create_performances(node.port, SEATS * subscribers + 2000, 2 * DATES + 1)
         previous = create_series(node.port, dates[:DATES], None)
-        with ThreadPoolExecutor(8) as pool:
+        # More buyers could overload a small machine, which would start a waiting room.
+        with ThreadPoolExecutor(2) as pool:
             list(pool.map(lambda number: subscribe(node.port, previous, dates[0], number), range(subscribers)))
-            wait_for("the outbox", lambda: node.metric("marquee_group_tasks") == 0)
+            wait_for("the outbox", lambda: node.metric("marquee_group_tasks") == 0, timeout_s=600)
             preparation = pool.submit(prepare, node.port, dates[DATES:], previous, SEATS * subscribers)
             client = Client(node.port)
             latencies_ms = [buy(client, other)]
@@ -64,8 +65,10 @@ def prepare(port: int, dates: list[Performance], previous: str, seats: int) -> f
 
     start = time.monotonic()
     create_series(port, dates, {"previous_package_id": previous, "until": "2099-01-01T00:00:00Z"})
-    wait_for("the renewals", lambda: all(map(is_kept, dates)))
-    return time.monotonic() - start
+    wait_for("the renewals", lambda: is_kept(dates[-1]))
+    seconds = time.monotonic() - start
+    require(all(map(is_kept, dates)), "some seats were not kept")
+    return seconds
 
 
 def buy(client: Client, date: Performance) -> float:
