@@ -34,6 +34,8 @@ const SCORED_WIDTH_MAX: usize = Line::BITS as usize - 1;
 const QUIET_ZONE: usize = 4;
 /// The end of a PNG header: one bit per pixel, grayscale, the standard compression and filters, and no interlacing.
 const PNG_BLACK_AND_WHITE: [u8; 5] = [1, 0, 0, 0, 0];
+/// Stores a scanline as its difference from the previous one. The fast compressor misses most plain repetitions.
+const PNG_FILTER_UP: u8 = 2;
 
 /// For each of the 40 sizes of a code, the modules that each mask inverts, in the layout of [`pack_lines`].
 type MaskTable = [OnceLock<[Vec<Line>; 8]>; 40];
@@ -90,16 +92,23 @@ impl QrMatrix {
     pub fn to_png(&self) -> io::Result<Vec<u8>> {
         let side = self.width + 2 * QUIET_ZONE;
         let margin = std::iter::repeat_n(&[][..], QUIET_ZONE);
-        let mut pixels = ZlibEncoder::new(Vec::new(), Compression::fast());
+        // A scanline starts with its filter type. At one bit per pixel, each further byte is one module.
+        let mut repetition = vec![0; 1 + side];
+        repetition[0] = PNG_FILTER_UP;
+        let repetitions = repetition.repeat(7);
+        let mut scanlines: Vec<u8> = Vec::with_capacity(8 * side * (1 + side));
         for row in margin.clone().chain(self.modules.chunks(self.width)).chain(margin) {
-            // A scanline starts with its filter type. At one bit per pixel, each further byte is one module.
             let mut scanline = vec![0xff; 1 + side];
             scanline[0] = 0;
             for (byte, color) in scanline[1 + QUIET_ZONE..].iter_mut().zip(row) {
                 *byte = color.select(0, 0xff);
             }
-            pixels.write_all(&scanline.repeat(8))?;
+            scanlines.extend_from_slice(&scanline);
+            scanlines.extend_from_slice(&repetitions);
         }
+        // The encoder clears its whole output buffer for each write, so it gets only one.
+        let mut pixels = ZlibEncoder::new(Vec::new(), Compression::fast());
+        pixels.write_all(&scanlines)?;
         let size = (8 * side as u32).to_be_bytes();
         let header = [&size[..], &size, &PNG_BLACK_AND_WHITE].concat();
         let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
@@ -287,7 +296,8 @@ mod tests {
     fn png_decodes_to_the_modules_and_the_quiet_zone() {
         let code = QrMatrix::encode("a ticket").unwrap();
         let image = resvg::tiny_skia::Pixmap::decode_png(&code.to_png().unwrap()).unwrap();
-        let module = |x: u32, y: u32| if image.pixel(8 * x, 8 * y).unwrap().red() == 0 { '#' } else { '.' };
+        let module =
+            |x: u32, y: u32| if image.pixel(8 * x, 8 * y + 7).unwrap().red() == 0 { '#' } else { '.' };
         let rows: Vec<String> = (0..29).map(|y| (0..29).map(|x| module(x, y)).collect()).collect();
         let mut expected = vec![".".repeat(29); 8];
         expected.splice(4..4, code.to_text_rows().iter().map(|row| format!("....{row}....")));
