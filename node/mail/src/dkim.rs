@@ -2,10 +2,10 @@
 
 use data_encoding::BASE64;
 use rcgen::{KeyPair, PKCS_ED25519, PKCS_RSA_SHA256, PublicKeyData, SigningKey as _};
+use ring::digest::{SHA256, digest};
 use rsa::PrivateKey;
 use rsa::pkcs1::DecodeRsaPrivateKey as _;
 use rsa::pkcs8::{EncodePrivateKey as _, LineEnding};
-use sha2::{Digest, Sha256};
 use zeroize::Zeroizing;
 
 /// The headers that are signed if present. RFC 8058 requires `List-Unsubscribe` and `List-Unsubscribe-Post`
@@ -122,7 +122,7 @@ impl Signer {
             self.domain,
             self.selector,
             lines.join(":\r\n\t "),
-            BASE64.encode(&Sha256::digest(canonicalize_body(body))),
+            BASE64.encode(digest(&SHA256, &canonicalize_body(body)).as_ref()),
         );
         let mut data = String::new();
         for (nth, name) in names.iter().enumerate() {
@@ -136,7 +136,7 @@ impl Signer {
         data.push_str(&format!("dkim-signature:{}", canonicalize_header(&signature)));
         let signed = match self.kind() {
             KeyKind::Rsa => self.key.sign(data.as_bytes()),
-            KeyKind::Ed25519 => self.key.sign(&Sha256::digest(data)),
+            KeyKind::Ed25519 => self.key.sign(digest(&SHA256, data.as_bytes()).as_ref()),
         };
         let signed = BASE64.encode(&signed.map_err(|error| error.to_string())?);
         let lines: Vec<&str> = (0..signed.len())
@@ -265,9 +265,9 @@ pub(super) mod tests {
                 .verify(data.as_bytes(), &signed)
         } else {
             ring::signature::UnparsedPublicKey::new(&ring::signature::ED25519, &key)
-                .verify(&Sha256::digest(data), &signed)
+                .verify(digest(&SHA256, data.as_bytes()).as_ref(), &signed)
         };
-        is_signed.is_ok() && tag("bh=") == BASE64.encode(&Sha256::digest(canonicalize_body(body)))
+        is_signed.is_ok() && tag("bh=") == BASE64.encode(digest(&SHA256, &canonicalize_body(body)).as_ref())
     }
 
     const SAMPLE_EMAIL: &str = "From: Marquee <tickets@example.com>\r\nTo: ann@example.org\r\nSubject: Your\r\n  tickets \r\n\
