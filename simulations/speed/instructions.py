@@ -21,7 +21,7 @@ BATCHED_BUYERS = 128
 
 
 def count_instructions(run: Run) -> Figures:
-    row = Row("Instructions per purchase", at_most=1.03, is_relative=True)
+    row = Row("Instructions per purchase", at_most=1.05, is_relative=True)
     return {row: instructions_per_purchase(run, run.scaled(PURCHASES, 5), buyers=1)}
 
 

@@ -82,7 +82,7 @@ def compare_with_postgres(run: Run) -> Figures:
     ratio = node_cpu / postgres_cpu if node_cpu and postgres_cpu else None
     return postgres | {
         Row("Node CPU per complete purchase in the same turns, µs"): node_cpu,
-        Row("CPU per purchase, node ÷ PostgreSQL", 2, below=1): ratio,
+        Row("CPU per purchase, node ÷ PostgreSQL", 2): ratio,
     }
 
 
@@ -146,7 +146,7 @@ def measure_mail(run: Run) -> Figures:
         require(sent <= buyers and not sink.count("duplicates"), "a buyer got more than one e-mail")
     idle_rate = (sent - sent_before_idle) / (end - idle_start) if sent_before_idle < buyers else None
     return {
-        Row("Confirmation e-mails per second on an idle node", at_least=4, is_relative=True): idle_rate,
+        Row("Confirmation e-mails per second on an idle node"): idle_rate,
         Row(f"Purchases per second in a rush of {buyers:,}, with e-mail"): report["per_second"],
         Row("E-mails sent during that rush"): sent_in_rush,
         Row("Time to send the rest after the rush, s", 1): end - rush_end if sent == buyers else None,

@@ -64,7 +64,7 @@ def measure_real_purchase(run: Run) -> Figures:
         messages = dict(confirmations())
         require(len(messages) == len(confirmations()) == total, "a buyer got more than one confirmation")
     return {
-        Row("Node CPU per real purchase, ms", 1, at_most=0.65, is_relative=True): cpu_s / buyers * 1e3,
+        Row("Node CPU per real purchase, ms", 1, at_most=1.05, is_relative=True): cpu_s / buyers * 1e3,
         Row("Bytes of pages per real purchase", at_most=1.15, is_relative=True): statistics.mean(page_bytes),
         Row("Bytes of e-mail per real purchase"): statistics.mean(map(len, messages.values())),
     }

@@ -92,6 +92,7 @@ def measure_specification(run: Run) -> Figures:
         Row(f"{label}: successful per second", at_least=0.99 * REQUESTS_PER_SECOND): succeeded / outcome.seconds,
         Row(f"{label}: rejected with 429 or 503", at_most=0): len(requests) - succeeded,
         Row(f"{label}: node CPU, cores", 2): node_cpu / outcome.seconds,
+        Row(f"{label}: node CPU per successful request, µs"): node_cpu / succeeded * 1e6 if succeeded else None,
         # Near 1, the generator is the bottleneck and its delay counts as latency.
         Row(f"{label}: generator CPU, cores", 2): own_cpu / outcome.seconds,
     }
