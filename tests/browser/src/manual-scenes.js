@@ -246,8 +246,9 @@ export const SCENES = [
     async open(page) {
       await page.goto("/operator/cluster");
       await page.locator("[data-testid=cluster-health][data-healthy=true]").waitFor();
+      await page.locator("[aria-labelledby=venues-title] summary").last().click();
     },
     shows: ["us-east", "eu-west", "ap-south", "Groups"],
-    crop: ["[aria-labelledby=groups-title]"],
+    crop: ["[aria-labelledby=groups-title]", "[aria-labelledby=venues-title]"],
   },
 ];

@@ -29,7 +29,7 @@ try {
   for (const cluster of [false, true]) {
     const scenes = selected.filter((scene) => Boolean(scene.cluster) === cluster);
     if (scenes.length === 0) continue;
-    const node = await startMarquee({ cluster, empty: cluster, history: !cluster });
+    const node = await startMarquee({ cluster, history: !cluster });
     try {
       const demo = cluster ? undefined : await prepareDemo(node);
       for (const scene of scenes) await capture(scene, node, demo);
