@@ -27,7 +27,7 @@ use crate::cluster::gateway::CARD_OK;
 pub(super) const STAFF: u8 = 3;
 
 /// The cases with their names in a run's statistics.
-const CASES: [(&str, Case); 26] = [
+const CASES: [(&str, Case); 27] = [
     ("partial chargebacks", Case::Dispute(DisputeCase::Partial)),
     ("contested gift cards", Case::Card(CardCase::Contested)),
     ("chosen refunds", Case::ChosenRefund),
@@ -52,6 +52,7 @@ const CASES: [(&str, Case); 26] = [
     ("withdrawn transfers", Case::Transfer(TransferCase::Withdrawn)),
     ("declined card sales", Case::Till(TillCase::DeclinedSale)),
     ("late transfers", Case::Transfer(TransferCase::Late)),
+    ("series at a till", Case::Till(TillCase::SeriesSale)),
     ("undone imports", Case::Import(ImportCase::Undone)),
     ("cash sales", Case::Till(TillCase::CashSale)),
 ];

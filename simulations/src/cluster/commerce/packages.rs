@@ -5,11 +5,14 @@ use marquee_ledger::command::{
     Cancellation, CancellingParty, HoldRequest, Holder, SeatOrArea, Secret, Selection,
 };
 use marquee_ledger::ids::{PackageId, RenewalId};
+use marquee_ledger::office::OfficeOutcome;
+use marquee_ledger::office::till::{Receipt, Tender};
+use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade, TillBasket};
 use marquee_ledger::packages::{
     PackageAction, PackageCommand, PackageDefinition, PackageHoldRequest, PackageKind, PackagePrice,
     RenewalTerms, Subscriber,
 };
-use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, OrderId};
+use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, OrderId, Outcome, TillId};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::replica::Replica;
 use marquee_services::office::read_ledger;
@@ -57,6 +60,47 @@ impl Shopper {
         self.require(Command::Hold(released)).await?;
         self.await_basket(&placed).await?;
         Some((placed.first_order, FinalState::with_tickets(1)))
+    }
+
+    /// Asks a till for one date at the price of a series, which must sell both. Returns the first order and the cash.
+    pub(super) async fn sell_series(&mut self, till: TillId, seat: u32) -> Option<(OrderId, i64)> {
+        self.save_series(seat, None).await?;
+        let secret = Secret(self.client.dice.next_u128());
+        let dates = vec![(self.venue.guest[1], Selection::Seats(vec![(seat, 0)]))];
+        let mut sale = BasketSale::default();
+        sale.items.push(BasketItem::Package(self.package_id(seat), None, dates));
+        let request = TillBasket::new(
+            till,
+            BasketTrade::Sale(sale),
+            Tender::Cash { given: None },
+            secret,
+            "Kim".to_owned(),
+        );
+        let result = self.client.send_extended(ExtendedCommand::TradeAtTill(Box::new(request))).await?;
+        let Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) = result else {
+            self.client.public.auditor.record_violation(format!("a till did not sell a series: {result:?}"));
+            return None;
+        };
+        let OfficeOutcome::Receipt(last) = *outcome else { return None };
+        let receipts = [self.find_receipt(till, last - 1).await?, self.find_receipt(till, last).await?];
+        let [Some(first), Some(second)] = receipts.each_ref().map(Receipt::ticket_order_id) else {
+            self.client.public.auditor.record_violation(format!("{receipts:?} are only a part of a series"));
+            return None;
+        };
+        self.audit.expect_state(second, FinalState::with_tickets(1));
+        Some((first, receipts.iter().map(|receipt| receipt.amount).sum()))
+    }
+
+    async fn find_receipt(&mut self, till: TillId, number: u64) -> Option<Receipt> {
+        let venue = Partition::Venue(self.venue.id.partition());
+        let find = move |own: Replica| {
+            let replica = own.context().replica(own.context().owning_group(venue, own.id()));
+            let found = replica.and_then(|replica| {
+                read_ledger(&replica, |ledger| ledger.till_receipt(till, number)).ok().flatten()
+            });
+            std::future::ready(found.map(|(receipt, _annotations)| receipt).ok_or(RequestError::NotDone))
+        };
+        self.client.call_with_retries("looking up a receipt".to_owned(), find).await
     }
 
     async fn save_series(&mut self, seat: u32, renew_until_ms: Option<u64>) -> Option<()> {

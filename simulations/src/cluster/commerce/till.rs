@@ -21,6 +21,7 @@ const CASH_OUT: i64 = 1_200;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum TillCase {
     CashSale,
+    SeriesSale,
     ConfirmedSale,
     DeclinedSale,
     PaidExchange,
@@ -44,6 +45,12 @@ impl Shopper {
                 let trade = self.sale_of(seat, Tender::Cash { given: None });
                 let (order, receipt) = self.ring_sale(till, Operation::Trade(trade)).await?;
                 takings = receipt.amount;
+                self.audit.record_movement(Some(order), Cash, takings);
+                Some((order, FinalState::with_tickets(1)))
+            }
+            TillCase::SeriesSale => {
+                let (order, amount) = self.sell_series(till, seat).await?;
+                takings = amount;
                 self.audit.record_movement(Some(order), Cash, takings);
                 Some((order, FinalState::with_tickets(1)))
             }
