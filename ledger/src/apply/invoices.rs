@@ -274,9 +274,15 @@ impl LedgerEntry<'_> {
             let Some(replaced) = tables::read_order(&*self.tables.orders, id)? else { break };
             orders.push(replaced);
         }
-        let mut payments = commerce::read_purchase(&*self.tables.offices, order)?
-            .unwrap_or_else(|| Purchase::from_orders(Seller::default(), &orders))
-            .payments;
+        let Purchase { mut payments, card_payments, .. } =
+            commerce::read_purchase(&*self.tables.offices, order)?
+                .unwrap_or_else(|| Purchase::from_orders(Seller::default(), &orders));
+        // A checkout that cards paid in full still lists the tender of its rest.
+        payments.retain(|payment| {
+            payment.tender == Tender::StoredValue
+                || (payment.held, payment.due) != (0, 0)
+                || card_payments.iter().all(|part| part.order != payment.order)
+        });
         // A negative sum is a refund that was paid another way.
         payments.retain(|payment| {
             payment.held >= 0 && orders.iter().any(|paid| paid.payer_id() == payment.order)

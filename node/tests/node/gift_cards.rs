@@ -173,7 +173,10 @@ async fn the_checkout_charges_only_the_rest_that_it_showed() {
     let page = browser.get(checkout).await;
     assert_eq!(field_value(&page, "expected_rest"), "0");
 
-    assert_eq!(purchase(&show, &other, text(&card, "code"), None).await.status, 201);
+    let spent = purchase(&show, &other, text(&card, "code"), None).await.json();
+    let documents = format!("/v1/bookings/{}/documents", text(&spent["bookings"][0], "id"));
+    let issued = manage(&show, &documents, &json!({})).await.json();
+    assert_eq!(issued["items"][0]["tenders"], json!(["gift_card"]), "{issued}");
     let page = submit_cards(&mut browser, &page, checkout, &[]).await;
     assert_shows(&page, 409, &["$30.00"]);
     let paid = submit_cards(&mut browser, &page, checkout, &[]).await;
