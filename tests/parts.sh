@@ -89,6 +89,7 @@ part_benchmarks() {
   check "benchmarks: e-mail, gateway limit, analytics" scenes
   check "benchmarks and cluster tests of an on-sale" simulations/speed/run.py "$bin/marquee" --turns 1 --scale 0.01
   check "benchmarks: a chain after years" simulations/speed/chain.py "$bin/marquee" --scale 0.0003
+  check "benchmarks: past seasons" simulations/speed/past_seasons.py "$bin/marquee" --scale 0.01
   check "benchmarks: seat map frame rate" node tests/browser/src/frames.js --seconds 1
   check "benchmarks: page speed" node tests/browser/src/page-speed.js --runs 1 organizer-office
   check "benchmarks: QR decoder comparison" node tests/browser/src/qr-benchmark.js --frames 10
