@@ -61,6 +61,8 @@
  * @property {boolean} is_exchange_pending
  * @property {Booking} [booking]
  * @property {number} [gift_cards]
+ * @property {number} [gift_cards_sold]
+ * @property {CardBalance[]} [balances]
  * @property {{first_receipt: number, tender: string, parts: Traded[]} & Record<"amount" | "cash" | "card" | "rounding" | "gift_cards", number>} [basket]
  */
 
@@ -86,6 +88,7 @@
  * @property {{bookings: CurrentBooking[]} & Record<"payments" | "totals", {label: string, detail: string, amount: string}[]>} [purchase]
  * @property {string} payout
  * @property {boolean} is_disputed
+ * @property {string} [card_product]
  * @property {string} note
  * @property {{question: string, answer: string}[]} [answers]
  * @property {{name: string, quantity: number}[]} [add_ons]
@@ -98,6 +101,7 @@
 /** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
 /** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[]}} Reservation */
 /** @typedef {{currency: string, gift_cards?: number} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "rounding" | "cash_increment" | "drawer", number>} Sums */
+/** @typedef {{suffix: string, currency: string, balance: number, visits: ?number}} CardBalance */
 /** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
 /** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
 /** @typedef {{id: string, number: string, performance: string, seats: string[]}} CurrentBooking */

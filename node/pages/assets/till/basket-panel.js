@@ -53,7 +53,7 @@ export class BasketPanel {
   show() {
     const { basket } = this.counter;
     const { lines, reservation, back, sells } = basket;
-    if (!sells) basket.giftCards = [];
+    if (!sells || (back && !basket.isExchangeable)) basket.giftCards = [];
     this.list.replaceChildren(
       ...basket.items.map((item) => this.#removable(basket.items, item)),
       ...(reservation?.places ?? []).map(({ place, kind, price }) => this.#fixed(place, [kind, reservation?.name, reservation?.performanceLabel], price)),
@@ -65,7 +65,7 @@ export class BasketPanel {
     if (this.last.hidden) this.forgetReceipt();
     this.clear.disabled = !this.last.hidden && basket.package === null;
     this.reserve.disabled = lines.length === 0 || back !== null || !basket.isPlain;
-    this.add.hidden = this.giftCard.hidden = back !== null;
+    this.add.hidden = back !== null;
     this.credit.hidden = sells || !back?.tickets.length;
     this.types.disabled = !this.list.querySelector("select");
     this.options.disabled = !sells;
@@ -189,6 +189,7 @@ export class BasketPanel {
       control.classList.toggle("is-refund", isReturn);
       control.firstChild.textContent = isReturn ? returnLabel(this.counter, -due - (basket.quote?.rounding ?? 0)) : payLabel(basket, tender);
     });
+    this.giftCard.hidden = basket.back !== null && !(basket.isExchange() && due > 0);
     this.total.hidden = isReturn && due === 0;
     this.total.replaceChildren(make("span", {}, dueLabel(due, this.counter.basket.back?.booking.tender)), make("span", { class: "money" }, this.#money(Math.abs(due))));
   }

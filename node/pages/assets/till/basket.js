@@ -59,7 +59,7 @@ export class Basket {
     return this.lines.length > 0 || this.reservation !== null;
   }
 
-  /** Whether the sale has one performance at its usual prices and no gift card. Only such a sale combines with a return. */
+  /** Whether the sale has one performance at its usual prices and no gift card. A return can be added only to such a sale. */
   get isPlain() {
     return this.items.length === 0 && this.package === null && this.giftCards.length === 0;
   }
@@ -210,6 +210,7 @@ export class Basket {
 
   /** Both halves of a trade as a quote request takes them. */
   toQuote(options = this.options, giftCards = this.giftCards) {
+    if (this.back && giftCards.length > 0) return this.trade({ reason: t("till-kind-exchange") }, options, giftCards);
     if (!this.isPlain || giftCards.length > 0) return { basket: { sale: this.#basketSale(options, giftCards) } };
     const tickets = this.lines.map(({ category, concession }) => ({ price_category: category, concession }));
     return {
@@ -219,12 +220,13 @@ export class Basket {
   }
 
   /** Both halves of a trade as the API takes them. @param {{name?: string, email?: string, reason?: string, freeSeats?: string}} said */
-  trade({ name, email, reason, freeSeats }) {
-    if (!this.isPlain) return { basket: { sale: { ...this.#basketSale(), name, email } } };
-    return {
-      sale: this.sells ? { ...this.#seats(), ...this.options, name, email } : undefined,
+  trade({ name, email, reason, freeSeats }, options = this.options, giftCards = this.giftCards) {
+    if (!this.isPlain && !this.back) return { basket: { sale: { ...this.#basketSale(), name, email } } };
+    const halves = {
+      sale: this.sells ? { ...this.#seats(), ...options, name, email } : undefined,
       return: this.back ? { booking_id: this.back.booking.id, ticket_ids: this.back.tickets.map(({ id }) => id), reason, free_used_seats: Boolean(freeSeats) } : undefined,
     };
+    return giftCards.length > 0 ? { basket: { exchange: { ...halves, gift_cards: giftCards.map(({ code }) => code) } } } : halves;
   }
 }
 

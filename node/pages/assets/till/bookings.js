@@ -144,8 +144,9 @@ function reservationEntry(counter, reservation, changed) {
 function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
   const owed = booking.owed + (booking.owed_at_till ?? 0);
+  const content = booking.card_product ? `${valid.length} × ${booking.card_product}` : `${tickets(valid.length)} · ${valid[0]?.place}`;
   const details = [
-    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? tickets(valid.length) : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)), valid[0]?.place,
+    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? content : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)),
     ...(valid.length > 0 || !booking.tickets.some((ticket) => ticket.is_exchanged) ? [] : otherBookings(booking)).map(({ number, performance }) => t("till-current-booking", { number, performance })),
     booking.is_disputed && t("till-disputed"), booking.invoice_due > 0 && !booking.awaits_transfer && invoiceWords(booking),
     booking.is_blocked && t("till-blocked"), owed && `${t("till-owed")}: ${money(owed, booking.currency)}`,
@@ -175,7 +176,7 @@ function showBooking(counter, booking) {
   const hasValid = booking.tickets.some((ticket) => ticket.is_valid);
   const isOnlyTicket = booking.tickets.filter((ticket) => ticket.is_valid).length === 1;
   const boxes = booking.tickets.map(({ id, place, kind, name, price, entries, is_valid: isValid, is_exchanged: isExchanged }) => {
-    const words = [place, kind, money(price, booking.currency), name !== booking.name && name, !isValid && invalidReason(booking, isExchanged), entries > 0 && t("till-used")];
+    const words = [...(booking.card_product ? [booking.card_product] : [place, kind]), money(price, booking.currency), name !== booking.name && name, !isValid && invalidReason(booking, isExchanged), entries > 0 && t("till-used")];
     return check(words.filter(Boolean).join(" · "), id, { disabled: !isValid || (entries > 0 && lacksUsed), checked: isOnlyTicket && isValid && entries === 0 });
   });
   const takeChosen = () => {

@@ -6,7 +6,7 @@ import { dialog, field, mistake } from "../office/forms.js";
 import { t } from "../texts.js";
 import { money } from "../words.js";
 import { reasonField } from "./drawer.js";
-import { readQuote } from "./prices.js";
+import { balanceLabel, readQuote } from "./prices.js";
 import { returnWarnings } from "./returns.js";
 
 /** @import { Counter } from "./counter.js" */
@@ -29,7 +29,7 @@ export function askGiftCard(counter) {
       const card = await till.connection.call("POST", `${till.path}/balance-checks`, { code: q });
       const title = t("till-gift-ending", { suffix: card.suffix });
       const details = [
-        card.visits === null ? t("till-balance", { amount: money(card.balance, card.currency) }) : t("till-visits", { visits: String(card.visits) }),
+        balanceLabel(card),
         card.expires_at && t("till-valid-until", { when: when(till.office, card.expires_at) }),
       ].filter(Boolean);
       if (!basket.sells) return counter.tell("good", [title, ...details].join(" · "));

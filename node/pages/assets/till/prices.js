@@ -7,7 +7,7 @@ import { language, t } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { amountField, amountOf } from "./drawer.js";
 
-/** @import { Item, Quote, Receipt } from "../office/shapes.js" */
+/** @import { CardBalance, Item, Quote, Receipt } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
 
 /** Asks the till's node for the amounts of a trade. @param {Counter} counter @param {object} trade @returns {Promise<Quote>} */
@@ -53,9 +53,15 @@ export function receiptLines(receipt) {
     ...(items.length > 0 ? items : (sold?.places ?? []).map(({ place }) => aside(place))),
     ...taxLines(parts.length === 1 ? (parts[0]?.tax ?? []) : [], currency),
     giftCards ? priced(t("till-sum-gift-cards"), -giftCards) : null,
+    ...(receipt.balances ?? []).map((state) => aside(t("till-gift-ending", { suffix: state.suffix }), balanceLabel(state))),
     rounding ? priced(t("till-sum-rounding"), rounding) : null,
     ...(tender === "split" ? [priced(t("till-tender-card"), card), priced(t("till-tender-cash"), cash + rounding)] : []),
   ];
+}
+
+/** @param {CardBalance} card */
+export function balanceLabel({ balance, currency, visits }) {
+  return visits === null ? t("till-balance", { amount: money(balance, currency) }) : t("till-visits", { visits: String(visits) });
 }
 
 /** @param {import("../office/shapes.js").Tax[]} rows @param {string} currency */
