@@ -232,6 +232,10 @@ async fn real_pages_may_submit_all_their_forms() {
     let guest =
         format!("{}; marquee_order={}", set_cookies(&held)[0].split(';').next().unwrap(), order.token);
     let operator = format!("marquee_access={}", cluster.trio.town.operator_token());
+    let products = format!("/v1/venues/{venue}/card-products");
+    let product = cluster.trio.town.send(1, "POST", &products, &crate::card_sales::gift_card()).await.json();
+    let editor =
+        format!("/organizer/venues/{venue}/card-products?product={}", product["id"].as_str().unwrap());
     for (cookies, object, pages) in [
         (&guest, held.header("location").to_owned(), &[""][..]),
         (&guest, format!("/performances/{performance}"), &["?code="][..]),
@@ -241,6 +245,7 @@ async fn real_pages_may_submit_all_their_forms() {
             format!("/organizer/orders/{}", order.id),
             &["", "/refund", "/buyer", "/answers", "/customer"][..],
         ),
+        (&operator, editor, &[""][..]),
         (&operator, format!("/support/orders/{}", order.id), &["", "/refund"][..]),
         (&operator, format!("/organizer/venues/{venue}"), &["", "/office", "/documents", "/reports"][..]),
         (

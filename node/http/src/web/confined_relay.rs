@@ -207,6 +207,16 @@ impl<'r> ConfinedRelay<'r> {
         if found.is(&routes::PAGE_QUEUE_POST) {
             forms.push_str(&path_source(routes::PAGE_ADDRESS_LETTER.path));
         }
+        if found.route.path == routes::ORGANIZER_CARD_PRODUCTS.path {
+            // The query names the product that is being edited.
+            let values = self.request.uri.query().unwrap_or_default().split(['&', '=']);
+            if let Some(product) = values
+                .filter_map(|value| value.parse::<PerformanceId>().ok())
+                .find(|product| product.partition() == self.venue)
+            {
+                forms.push_str(&path_source(&format!("/organizer/card-products/{product}/deletion")));
+            }
+        }
         if EXCHANGE_PAGES.iter().any(|page| page.path == found.route.path) {
             forms.push_str(&path_source("/performances/"));
         }
