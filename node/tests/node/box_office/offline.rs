@@ -6,6 +6,7 @@ use marquee_ledger::{OfficeId, OrganizationId};
 use marquee_node::cluster::public_cache::offline_copy;
 use marquee_node::http::App;
 use marquee_replication::GroupId;
+use marquee_services::office::read_ledger;
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 
@@ -53,12 +54,40 @@ async fn spend_credit(clerk: &OfficeClient, office: OfficeId, on_sale: &Performa
     clerk.post(&trades, json!({"basket": {"sale": sale}, "tender": "cash", "expected": 0})).await;
 }
 
+/// Offers a series of two performances and a pass, and returns the till's request for one of each.
+async fn offer_series_and_pass(trio: &ThreeNodeCluster, on_sale: &PerformanceOnSale) -> Value {
+    let organizer = operator_client(trio, 2);
+    let first = trio.town.app(2).selling.performance(on_sale.performance).unwrap();
+    let second = json!({
+        "event_id": first.event, "hall_id": first.hall, "starts_at": "2098-01-01T19:30", "currency": "USD",
+        "prices": [{"category": "best", "amount": 4_000}],
+    });
+    let dates = json!([on_sale.performance, organizer.post("performances", second).await["id"]]);
+    let prices = json!([{"category": "best", "concession": "adult", "amount": 6_000}]);
+    let series = json!({"name": "Fridays", "performance_ids": dates, "prices": prices});
+    let series = organizer.post("packages", series).await;
+    let terms = json!({"visits": 10, "visit_value": 800, "visits_per_performance": 1});
+    let pass = json!({"name": "Ten visits", "currency": "USD", "pass": terms});
+    let pass = organizer.post(&format!("venues/{}/card-products", on_sale.venue), pass).await;
+    let sale = json!({
+        "packages": [{"package_id": series["id"], "dates": [best_seats_sale(on_sale.performance, 1)]}],
+        "cards": [{"product_id": pass["id"], "code": "TEN-1"}],
+    });
+    json!({"basket": {"sale": sale}, "tender": "cash"})
+}
+
+fn visit_by_pass(on_sale: &PerformanceOnSale) -> Value {
+    let sale = json!({"tickets": [best_seats_sale(on_sale.performance, 1)], "gift_cards": ["TEN-1"]});
+    json!({"basket": {"sale": sale}, "tender": "cash"})
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     let mut trio = ThreeNodeCluster::with_confined().await;
     let on_sale = trio.put_on_sale(2).await;
     let (office, venue) = (on_sale.performance.office(), on_sale.venue.partition());
     operator_client(&trio, 1).add_clerk(office).await;
+    let basket = offer_series_and_pass(&trio, &on_sale).await;
     trio.move_venue(&on_sale, 3).await;
 
     restart_offline(&mut trio, None).await;
@@ -67,6 +96,18 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     let clerk = operator_client(&trio, 3).begin_shift(office).await;
     work_at_till(&clerk, office, &on_sale).await;
     spend_credit(&clerk, office, &on_sale).await;
+    let sold = clerk.post(&till_path(office, "/trades"), basket).await;
+    assert!(printout(&clerk, office, sold["number"].as_u64().unwrap()).await.contains("Fridays"));
+    let visit = clerk.post(&till_path(office, "/trades"), visit_by_pass(&on_sale)).await;
+    assert_eq!(visit["balances"][0]["visits"], 9);
+    let order = expect_str(&sold["basket"]["parts"][0]["booking_id"]).parse().unwrap();
+    let barcode = read_ledger(&trio.town.app(3).replica, |ledger| {
+        ledger.series_barcode(&ledger.order(order)?.unwrap(), 0)
+    });
+    let scan = json!({"code": barcode.unwrap(), "performance_ids": [on_sale.performance]});
+    for result in ["admitted", "used"] {
+        assert_eq!(clerk.scan(scan.clone()).await, result);
+    }
     let mut sale = best_seats_sale(on_sale.performance, 1);
     sale["name"] = json!("Jörg Müller");
     let trade = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
@@ -98,7 +139,10 @@ async fn branch_sells_its_allotment_offline_without_the_feed() {
         .await;
 
     restart_offline(&mut trio, None).await;
-    work_at_till(&operator_client(&trio, 3).begin_shift(branch).await, branch, &on_sale).await;
+    let clerk = operator_client(&trio, 3).begin_shift(branch).await;
+    work_at_till(&clerk, branch, &on_sale).await;
+    let refused = clerk.send("POST", &till_path(branch, "/trades"), visit_by_pass(&on_sale)).await;
+    assert_eq!(refused.json()["code"], "other-office");
     trio.close().await;
 }
 
