@@ -529,6 +529,22 @@ test("a series and a gift card share a sale, and the card pays for a part of two
   assert.equal((await ring(ada, "v\n")).basket.cash, -1000);
   await scanCard();
   await shows(ada, "Balance: $40.00");
+
+  await live(ada);
+  await press(ada, "1");
+  await find(ada, (await ring(ada, "c\n")).sold.booking_number);
+  await press(ada, "Refund or exchange");
+  await type(ada, "djun\n");
+  await live(ada);
+  await press(ada, "1");
+  await total("$10.00");
+  await scanCard();
+  await total("$0.00");
+  assert.equal((await ring(ada, "c\n")).kind, "exchange");
+  await shows(ada.getByTestId("last"), "Balance: $30.00");
+  await press(ada, "Void");
+  await shows(top(ada).getByTestId("due"), "$20.00");
+  assert.equal((await ring(ada, "\n")).gift_cards, -1000);
 });
 
 test("cash is taken out, and the till is closed with its difference and exported", async () => {
@@ -543,6 +559,7 @@ test("cash is taken out, and the till is closed with its difference and exported
   await shows(ada.getByTestId("difference"), "-$3.00");
   await press(top(ada), "Close the till");
   await shows(top(ada), "Closing 1");
+  await shows(top(ada), "Gift cards and passes sold · $40.00");
   await press(top(ada), "Close");
   await press(ada, "Receipts");
   const table = readFileSync(await saved(ada, () => press(ada, "Export CSV")), "utf8").trim().split("\n");
