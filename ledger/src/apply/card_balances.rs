@@ -4,17 +4,18 @@ use super::cards::{CardCause, missing};
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::card_products::CardProductKind;
 use crate::cards::{
-    Card, CardEvent, CardOrigin, CardPayment, CardSplit, CardStatus, CreditSource, PassTerms, ReservedCards,
-    Visit, secret_of_sale,
+    Card, CardEvent, CardOrigin, CardPayment, CardSplit, CardState, CardStatus, CreditSource, PassTerms,
+    ReservedCards, Visit, secret_of_sale,
 };
 use crate::command::Secret;
 use crate::commerce::{Initiator, Item, Plan, Purchase, read_purchase};
 use crate::error::FatalError;
+use crate::exchange::ExchangeRefusal;
 use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::refusal::Refusal;
-use crate::rules::Prohibition;
+use crate::rules::{Party, Prohibition};
 
 impl LedgerEntry<'_> {
     /// Lets the checkout of `payer` spend the parts of `split` for one item, which becomes the order `covered`. The sale
@@ -149,18 +150,24 @@ impl LedgerEntry<'_> {
     }
 
     /// Rejects an exchange of `tickets` that would give a pass more visits to `target` than it allows.
+    /// Only staff can move the visit of an expired or blocked pass.
     pub(super) fn check_visit_limits(
         &self,
         order: &Order,
         tickets: &[usize],
         target: PerformanceId,
+        party: Party,
     ) -> Result<(), ApplyError> {
         let Some(purchase) = read_purchase(&*self.tables.offices, order)? else { return Ok(()) };
         // The cast is safe: an order has at most 200 tickets.
         let moved: Vec<TicketId> = tickets.iter().map(|index| order.id.ticket(*index as u8)).collect();
         let is_moved = |visit: &Visit| moved.contains(&visit.ticket);
         for payment in purchase.card_payments.iter().filter(|payment| payment.visits.iter().any(is_moved)) {
-            let card = self.card_rows().get(payment.card)?.ok_or_else(|| missing(payment.card))?.card;
+            let CardState { card, status, .. } =
+                self.card_rows().get(payment.card)?.ok_or_else(|| missing(payment.card))?;
+            if party == Party::Buyer && !matches!(status, CardStatus::Active | CardStatus::Empty) {
+                return Err(ExchangeRefusal::NotAllowed.into());
+            }
             let count =
                 card.counted_visits().filter(|visit| visit.performance == target || is_moved(visit)).count();
             if let Some(pass) = card.pass.filter(|pass| count > usize::from(pass.per_performance)) {

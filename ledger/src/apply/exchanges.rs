@@ -170,7 +170,7 @@ impl LedgerEntry<'_> {
         }
         self.check_rules(&order, Action::Exchange, party, &chosen)?;
         self.steps.check_legacy_group(&order, party, &chosen)?;
-        self.check_visit_limits(&order, &chosen, performance)?;
+        self.check_visit_limits(&order, &chosen, performance, party)?;
         self.check_payment_arrived(&order)?;
         if order.is_purchase_full(&self.other_orders(&order)?) {
             return Err(ExchangeRefusal::TooManyExchanges.into());

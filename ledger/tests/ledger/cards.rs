@@ -14,7 +14,7 @@ use marquee_ledger::checkout::Checkout;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty, Holder, PaymentResult, Secret};
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::discarded::DiscardedCommand;
-use marquee_ledger::exchange::ExchangeRequest;
+use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, RefundStatus};
 use marquee_ledger::pricing::SalesRules;
@@ -216,6 +216,8 @@ fn an_exchange_settles_only_the_surcharge_of_a_visit() {
     let dearer = shop.order_holds(&[hold], &[gift_card]).unwrap();
     assert_eq!((shop.order(dearer).total, shop.card(gift_card).available), (1_700, 0));
     assert_eq!(shop.buy(&[2], &[pass]), refused(CardRefusal::VisitLimit(1)));
+    shop.staff(CardAction::SetBlocked(pass, true)).unwrap();
+    assert_eq!(shop.exchange(dearer, &[1]), Err(ExchangeRefusal::NotAllowed.into()));
 
     // The policy refunds half of the surcharge.
     shop.cancel(dearer, CancellingParty::Buyer).unwrap();

@@ -97,7 +97,10 @@ impl Model {
     pub(super) fn change_seat(&mut self) -> Option<()> {
         let (index, position) = self.pick_line()?;
         let old = self.baskets[index].lines[position];
-        if old.is_card() || (self.baskets[index].channel == Channel::Till && !old.is_in_series) {
+        if old.is_card()
+            || old.pass.is_some_and(|pass| !self.is_valid(pass))
+            || (self.baskets[index].channel == Channel::Till && !old.is_in_series)
+        {
             return None;
         }
         let seat = (0..SEATS).find(|seat| self.is_free(&Line { seat: *seat, ..old }))?;
