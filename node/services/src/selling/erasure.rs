@@ -225,7 +225,7 @@ impl SalesService {
         {
             let catalog = replica.catalog_cache().read();
             // Drafts and planned performances can have imported orders.
-            for id in catalog.performance_ids() {
+            for id in catalog.performance_ids(None) {
                 by_venue.entry(id.partition()).or_default().push(id);
             }
         }

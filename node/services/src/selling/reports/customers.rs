@@ -11,7 +11,7 @@ use marquee_cluster::queries::customers::{CustomerOrders, CustomerOrdersQuery};
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, Command, Order, PerformanceId, TicketId};
+use marquee_ledger::{AccountId, Command, Order, OrganizationId, PerformanceId, TicketId};
 use marquee_state::levels;
 use marquee_state::organizations::Grant;
 use tokio::time::timeout;
@@ -191,14 +191,13 @@ impl SalesService {
         email: &str,
         by: Option<AccountId>,
     ) -> bool {
-        let (replica, mut performances) = (&self.0.replica, Vec::<PerformanceId>::new());
-        {
-            let catalog = replica.catalog_cache().read();
-            for event in catalog.events_and_drafts().filter(|event| event.stamp.owner == owner) {
-                let ids = catalog.performances_of(event.id).map(|performance| performance.id);
-                performances.extend(ids.filter(|id| id.partition() == venue));
-            }
-        }
+        let (replica, seller) = (&self.0.replica, Some(OrganizationId::from_owner(owner)));
+        let mut performances: Vec<PerformanceId> = replica
+            .catalog_cache()
+            .read()
+            .performance_ids(seller)
+            .filter(|id| id.partition() == venue)
+            .collect();
         let (consents, mut after) =
             (CustomerOrdersQuery::consents(email, None, WITHDRAWAL_BATCH_SIZE), START_CURSOR);
         while !performances.is_empty() {

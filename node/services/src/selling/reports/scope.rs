@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use marquee_cluster::queries::indexed::Selection;
-use marquee_ledger::{AccountId, EventId};
+use marquee_ledger::{AccountId, EventId, PerformanceId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission, Resource};
@@ -104,11 +104,11 @@ pub fn latest_performances<'c>(
     selection: &'c Selection,
     event: Option<EventId>,
 ) -> impl Iterator<Item = &'c Arc<Performance>> {
-    let starts_ms = if selection.venues.is_empty() { 0..0 } else { 0..u64::MAX };
-    let schedule: Box<dyn Iterator<Item = &'c Arc<Performance>> + 'c> = match (event, selection.seller) {
-        (Some(event), _) => Box::new(catalog.event_schedule(event, starts_ms).rev()),
-        (None, Some(seller)) => Box::new(catalog.organization_schedule(seller, starts_ms).rev()),
-        (None, None) => Box::new(catalog.schedule(starts_ms).rev()),
+    let ids: Box<dyn Iterator<Item = PerformanceId> + 'c> = match event {
+        _ if selection.venues.is_empty() => Box::new(std::iter::empty()),
+        Some(event) => Box::new(catalog.event_schedule(event, 0..u64::MAX).rev().map(|known| known.id)),
+        None => Box::new(catalog.performance_ids(selection.seller).rev()),
     };
-    schedule.filter(move |performance| selection.venues.binary_search(&performance.id.partition()).is_ok())
+    ids.filter(move |id| selection.venues.binary_search(&id.partition()).is_ok())
+        .filter_map(move |id| catalog.performance_or_draft(id))
 }

@@ -76,12 +76,16 @@ impl CatalogIndex {
         self.by_run.parents((event, VenueId(0))..=(event, VenueId(u128::MAX))).map(|(_event, venue)| venue)
     }
 
-    /// Iterates over the ids of all performances without decoding past ones.
-    pub fn performance_ids(&self) -> impl Iterator<Item = PerformanceId> {
-        self.by_start
-            .between((), 0..u64::MAX)
-            .map(|(_, id)| id)
-            .inspect(|_id| marquee_ledger::rows_read::count(1))
+    /// Iterates over the ids of one seller's performances, or of all, without decoding past ones.
+    pub fn performance_ids(
+        &self,
+        seller: Option<OrganizationId>,
+    ) -> impl DoubleEndedIterator<Item = PerformanceId> {
+        let entries: Box<dyn DoubleEndedIterator<Item = (u64, PerformanceId)> + '_> = match seller {
+            Some(seller) => Box::new(self.by_seller.between(seller.owner(), 0..u64::MAX)),
+            None => Box::new(self.by_start.between((), 0..u64::MAX)),
+        };
+        entries.map(|(_, id)| id).inspect(|_id| marquee_ledger::rows_read::count(1))
     }
 
     /// Like [`performance_ids`](Self::performance_ids), for one venue and grouped by event.

@@ -164,7 +164,7 @@ fn block_is_decoded_only_while_it_is_read_and_is_freed_with_its_last_performance
 
     store_event(&cache, 0);
     store_performance(&cache, COUNT, 0);
-    assert_eq!(cache.read().performance_ids().count() as u64, COUNT + 1);
+    assert_eq!(cache.read().performance_ids(None).count() as u64, COUNT + 1);
     assert_eq!(cache.read().performance_ids_at(venue_id(0)).count() as u64, (COUNT + 1) / 3);
     assert_eq!(block_counts(&cache), (5, 0));
 
