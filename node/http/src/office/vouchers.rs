@@ -73,7 +73,8 @@ pub(super) fn card_voucher(
         PrintoutLine::Heading(code.reveal()),
         PrintoutLine::Text(texts.with("slip-valid-at", "venue", &venue.facts.name)),
     ];
-    let expiry = state.card.expires_at_ms.map(|at_ms| texts.format_time(at_ms, &zone, 0).text);
+    let expiry =
+        state.card.expires_at_ms.map(|at_ms| texts.format_time(at_ms.saturating_sub(1), &zone, 0).text);
     lines.extend(expiry.map(|time| PrintoutLine::Pair(texts.t("slip-valid-until").into_owned(), time)));
     lines.extend(app.is_test_mode().then(|| PrintoutLine::Text(texts.t("test-mode-sale").into_owned())));
     Ok(Some(ReceiptPrintout { title, language: texts.language().tag().to_owned(), lines }))
