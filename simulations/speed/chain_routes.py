@@ -23,8 +23,9 @@ BUDGET_MS = 2_000
 SKIPPED = {
     "exports and streams": r"\.(csv|xlsx)$|/stream$|^/checkout/\{id\}/changes$",
     "routes that need an external service": r"wallet|\.pkpass$|^/\.well-known/|webhook[^/]*/\{id\}",
-    "links from e-mails": r"\{token\}|/waitlist/|^/(new-password|keep-address|account/address/proof)$",
+    "links from e-mails": r"\{token\}|/waitlist/|/renewal$|^/(new-password|keep-address|account/address/proof)$",
     "routes that need a seller's host name": r"^/(continue/|sign-in/return$)",
+    "routes that need an order for gift cards": r"/gift-cards\.pdf$",
     "static files": r"\{hash\}|^/styleguide$",
     "routes that need a cluster": r"^/v1/cluster/(settings|rebalance|repair|placement-rules|edge-cred|venues/)|/stock$",
     "routes that need a guest's order, a review or a waiting room": r"/erasure$|/reviews/mine$|^/v1/.*/waiting-room$",
@@ -61,6 +62,8 @@ QUERIES = {
     ],
     "/organizer/events/{id}/bulk-edit": ["upcoming=yes&venue={venues}"],
     "/operator/seller-payments": ["organization={organizations}"],
+    "/organizer/packages/new": ["venue={venues}"],
+    "/v1/tills/{id}/renewals": ["package_id={packages}"],
     "/preview/{id}": ["{preview_key}"],
     "/lists/{account}": ["{list_key}"],
 }
@@ -81,6 +84,22 @@ def map_accounts(node: ChainNode, days: str) -> None:
     summary = json.loads(node.owner.get(f"/v1/accounting/summary?{days}").text())
     accounts = {missing["account"]: missing["account"] for missing in summary.get("unmapped", [])}
     node.owner.api.send_json("PUT", path, {"program": "quickbooks", "accounts": accounts}).json()
+
+
+def create_series(node: ChainNode, event: str, hall: str) -> str:
+    price = {"category": "best", "concession": "adult", "amount": 1250}
+    terms = {"event_id": event, "hall_id": hall, "currency": "USD", "prices": [price]}
+    days = [today() + timedelta(days) for days in (60, 61)]
+    dates = [node.owner.create("/v1/performances", starts_at=f"{day}T15:00", **terms) for day in days]
+    renewal = {"until": f"{today() + timedelta(30)}T00:00:00Z"}
+    return node.owner.create("/v1/packages", name="Classics", performance_ids=dates, prices=[price], renewal=renewal)
+
+
+def create_gift_card(node: ChainNode, venue: str) -> str:
+    """Puts gift cards on sale, and issues one."""
+    amounts = {"min_amount": 1000, "max_amount": 9000}
+    node.owner.create(f"/v1/venues/{venue}/card-products", name="Gift card", currency="USD", gift_card=amounts)
+    return node.owner.create("/v1/gift-cards", venue_id=venue, currency="USD", amount=2500, reason="Prize")
 
 
 class Visitor:
@@ -115,9 +134,11 @@ class Visitor:
             "sitemap": "0",
             "part": "0.xml",
             "documents": sample["invoice_number"],
+            "gift-cards": create_gift_card(node, venue["id"]),
             "halls": venue["halls"][0],
             "help": re.findall(r'href="/help/([\w-]+)', customer.get("/help").text())[0],
             "offices": venue["office"],
+            "packages": create_series(node, sample["event"], venue["halls"][0]),
             "people": quote(customer.get(event_path).json()["performers"][0]),
             "performances": sample["performance"],
             "price-lists": node.owner.create("/v1/price-lists", name="Matinees", terms={}),
