@@ -163,7 +163,7 @@ pub const RECOVERED_EXTRAS: Level = Level(19);
 pub const PURCHASE_CORRECTIONS: Level = Level(20);
 
 /// From this feature level on, deleting a performance hides it if all its orders belong to undone imports.
-pub(crate) const HIDDEN_PERFORMANCES: Level = Level(20);
+pub const HIDDEN_PERFORMANCES: Level = Level(20);
 
 /// From this feature level on, performances can be sold in [packages](crate::packages).
 pub const PACKAGES: Level = Level(20);

@@ -251,7 +251,8 @@ impl SalesService {
     pub fn is_performance_deletable(&self, performance: PerformanceId) -> Result<bool, Failure> {
         let sold = self.ledger_performance(performance)?;
         Ok(sold.is_some_and(|sold| !sold.has_orders && sold.status == PerformanceStatus::Scheduled)
-            || self.0.replica.snapshot()?.ledger()?.has_only_undone_orders(performance)?)
+            || (self.0.replica.feature_level() >= marquee_ledger::levels::HIDDEN_PERFORMANCES
+                && self.0.replica.snapshot()?.ledger()?.has_only_undone_orders(performance)?))
     }
 }
 
