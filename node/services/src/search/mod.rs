@@ -14,7 +14,7 @@
 //! | [`use_cases`], [`feed`] | serve searches, suggestions and the recommendation feed |
 //! | [`documents`] | builds the documents for events, venues and performers |
 //! | [`indexer`] | keeps the index in sync with the catalog |
-//! | [`nearby`], `personal_candidates` | cache feed candidates by location and by interests |
+//! | [`nearby`] | caches feed candidates by location |
 //! | [`themed_lists`] | builds themed lists of nearby events |
 //! | [`recommendations`] | builds personalized recommendations |
 //! | [`help`] | lists the help articles |
@@ -28,7 +28,6 @@ pub mod feed;
 pub mod help;
 pub mod indexer;
 pub mod nearby;
-mod personal_candidates;
 pub mod recommendations;
 pub mod themed_lists;
 pub mod use_cases;
@@ -50,7 +49,6 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, watch};
 
 use self::nearby::{GridCell, NearbyCache};
-use self::personal_candidates::{PersonalCache, PersonalKey};
 use self::themed_lists::ThemedLists;
 
 /// The memory that the index writer fills before flushing.
@@ -79,7 +77,6 @@ pub struct SearchService {
     /// Time zones, cached per half degree of latitude and longitude.
     zones: Cache<(i32, i32), TimeZone>,
     nearby: NearbyCache,
-    personal: PersonalCache,
     /// Themed event lists, cached per catalog generation and per tenth of a degree of latitude and longitude.
     shelves: Cache<(u64, Option<[i32; 2]>), Arc<ThemedLists>>,
 }
@@ -146,7 +143,6 @@ impl SearchService {
             searches: Semaphore::new(searches),
             zones: Cache::builder().max_capacity(10_000).time_to_live(TIME_ZONE_CACHE_TTL).build(),
             nearby: NearbyCache::default(),
-            personal: personal_candidates::new_cache(),
             shelves: Cache::builder().max_capacity(1_000).time_to_live(SHELF_CACHE_TTL).build(),
         }))
     }
@@ -250,14 +246,13 @@ impl SearchService {
             interests.radius_km = spot.radius_km;
         }
         let (limit, commits) = (interests.limit, self.generation());
-        let personal = (!is_plain).then(|| PersonalKey::new(interests.clone(), commits));
         let find = async {
             let found = self.run_search(move |index| index.feed_candidates(&interests, None)).await;
             found.ok_or(SearchError::Stopping)?.map_err(SearchError::Index)
         };
-        match personal {
-            None => self.nearby.get_or_find(spot, limit, commits, find).await,
-            Some(key) => self.personal.try_get_with(key, async { find.await.map(Arc::new) }).await,
+        match is_plain {
+            true => self.nearby.get_or_find(spot, limit, commits, find).await,
+            false => find.await.map(Arc::new).map_err(Arc::new),
         }
     }
 
