@@ -161,7 +161,6 @@ async fn released_routes_and_webhooks_leave_card_sales_out() {
     let product = offer(&show, &gift_card()).await;
     let card = show.book(&hold(&show, &product).await.json(), "card_ok").await.json();
     assert_eq!(card["card_product_id"], product);
-    assert!(card["starts_at"].is_null() && card["local_starts_at"].is_null(), "{card}");
     assert_eq!(card["tickets"][0]["code"], Value::Null);
     assert_no_show(&card.to_string(), &product);
     let tickets = show.book(&show.hold(&[0]).await, "card_ok").await.json();

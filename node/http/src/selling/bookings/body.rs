@@ -58,12 +58,10 @@ pub(crate) struct OrderBody {
     /// product's name, and there is no event or performance to look up.
     #[serde(skip_serializing_if = "Option::is_none")]
     card_product_id: Option<String>,
-    /// Start time of the performance. Null only if the order has a `card_product_id`.
-    #[schema(required = true)]
-    starts_at: Option<String>,
-    /// Start time in the venue's time zone. Null if `starts_at` is.
-    #[schema(required = true)]
-    local_starts_at: Option<String>,
+    /// Start time of the performance. For gift cards and passes, the time of sale.
+    starts_at: String,
+    /// Start time in the venue's time zone.
+    local_starts_at: String,
     /// Time at which the order was placed.
     placed_at: String,
     /// The price when the order was placed, including tax and fees. Cancellations do not change it or its lines.
@@ -361,7 +359,7 @@ impl<'a> OrderRenderer<'a> {
         let view = OrderView::new(order);
         let money = |amount| MoneyBody::new(amount, order.currency);
         let PerformanceDetails { performance, event, venue, zone, .. } = &self.details;
-        let starts_at_ms = (!order.is_card_sale()).then_some(performance.schedule.starts_at_ms);
+        let starts_at_ms = self.details.supplied_at_ms(order);
         let (selling, now_ms) = (&self.app.selling, self.app.now_ms());
         let is_for_seller = selling.may_manage_order(order, credentials);
         let door = self.records.door_status(selling, order)?;
@@ -397,8 +395,8 @@ impl<'a> OrderRenderer<'a> {
             event_title: event.facts.title.clone(),
             venue_name: venue.facts.name.clone(),
             card_product_id: order.is_card_sale().then(|| order.performance.to_string()),
-            starts_at: starts_at_ms.map(format_timestamp),
-            local_starts_at: starts_at_ms.map(|at_ms| format_local_time(at_ms, zone)),
+            starts_at: format_timestamp(starts_at_ms),
+            local_starts_at: format_local_time(starts_at_ms, zone),
             placed_at: format_timestamp(order.placed_at_ms),
             total: money(order.total),
             net,
