@@ -146,7 +146,7 @@ async fn the_api_books_all_holds_or_none_with_one_fee_and_one_email() {
         shares.push(format!("{} {}", row["basket_share"], row["exchange_credit"]));
     }
     shares.sort();
-    assert_eq!(shares, ["-48.00 0.00", "0.00 45.00", "48.00 -45.00"]);
+    assert_eq!(shares, ["-48.00 0.00", "0.00 48.00", "48.00 -48.00"]);
     show.close().await;
 }
 
