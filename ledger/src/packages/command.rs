@@ -98,7 +98,7 @@ pub enum PackageRefusal {
     #[stored(since = 20)]
     InvalidName,
     /// See [`MAX_DESCRIPTION_CHARS`](super::MAX_DESCRIPTION_CHARS).
-    #[error("the description can have at most 2,000 characters")]
+    #[error("the description can have at most 2000 characters")]
     #[stored(since = 20)]
     InvalidDescription,
     /// There are too few or too many performances, or they cannot share a purchase.
