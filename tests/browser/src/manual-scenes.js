@@ -52,7 +52,7 @@ export async function prepareDemo(node) {
 /** @type {Scene[]} */
 export const SCENES = [
   {
-    name: "storefront", as: "organizer", viewport: { width: 1200, height: 1076 },
+    name: "storefront", as: "organizer", viewport: { width: 1200, height: 984 },
     async open(page, { organizer, largeShow }) {
       await organizer("PUT", `/v1/events/${largeShow.event.id}/promotion`);
       await page.goto("/organizer/storefront");
