@@ -333,6 +333,8 @@ kinds! {
         "Book the hold in \"hold_id\" by itself. That also applies to an exchange.";
     UNPAID_BASKET = 409 "unpaid-basket", "The order shares an unpaid bank transfer with other orders",
         "Cancel it after the payment, or set \"whole_basket\" to withdraw all of them.";
+    NO_TRANSFER_DUE = 409 "no-transfer-due", "The order does not await a bank transfer",
+        "Cancel each paid order by itself, without \"whole_basket\".";
     HOLD_ORDERED = 409 "hold-ordered", "An order already exists for this hold",
         "See the order whose id is in \"order\".";
     UNKNOWN_ORDER = 404 "unknown-order", "Order not found, or it is not yours",

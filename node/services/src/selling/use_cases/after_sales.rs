@@ -118,7 +118,7 @@ pub async fn withdraw_basket(
         return Ok(());
     }
     if !order.awaits_transfer() {
-        return Err(Problem::invalid("/whole_basket", "requires an order that awaits a bank transfer"));
+        return Err(Problem::new(kinds::NO_TRANSFER_DUE));
     }
     let cancellation = Cancellation {
         order: id,
