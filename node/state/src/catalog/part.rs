@@ -287,7 +287,7 @@ impl Part for Catalog {
             if is_here(performance.id.partition()) {
                 let change = Change::Performance(performance);
                 if let Some(extension) = extension {
-                    self.extensions.set_record(&change, extension);
+                    self.extensions.set_shared_record(&change, extension);
                 }
                 all.push(change);
             }

@@ -138,15 +138,20 @@ impl<'t> Tables<'t> {
         })
     }
 
-    /// Visits all performances and their extensions in id order.
+    /// Visits all performances and their extensions in id order. Equal extensions are decoded once, and shared.
     pub(super) fn for_each_performance(
         &self,
-        mut visit: impl FnMut(Arc<Performance>, Option<RecordExtension>),
+        mut visit: impl FnMut(Arc<Performance>, Option<Arc<RecordExtension>>),
     ) -> Result<(), FatalError> {
         let mut terms = SharedTerms::default();
+        let mut extensions: BTreeMap<Vec<u8>, Arc<RecordExtension>> = BTreeMap::new();
         for row in self.performances.0.range::<u128>(..)? {
             let (_id, record) = row?;
-            visit(terms.share(decode(record.value())?), read_extension(record.value())?);
+            let (_entity, trailer) = split_trailer(record.value())?;
+            if !trailer.is_empty() && !extensions.contains_key(trailer) {
+                extensions.insert(trailer.to_vec(), Arc::new(decode_extension(trailer)?));
+            }
+            visit(terms.share(decode(record.value())?), extensions.get(trailer).cloned());
         }
         Ok(())
     }

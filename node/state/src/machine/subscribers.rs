@@ -85,6 +85,13 @@ impl PublicExtensions {
         self.records.insert(key, equal.unwrap_or_else(|| Arc::new(extension)));
     }
 
+    /// Like [`set_record`](Self::set_record), for a caller that shares equal extensions itself.
+    pub(crate) fn set_shared_record(&mut self, change: &catalog::Change, extension: Arc<RecordExtension>) {
+        if let Some(key) = change.extensible_record() {
+            self.records.insert(key, extension);
+        }
+    }
+
     /// Returns the extension of the event or performance that `change` stores.
     #[must_use]
     pub fn record(&self, change: &catalog::Change) -> Option<&Arc<RecordExtension>> {
