@@ -15,7 +15,7 @@
 //!
 //! A ticket is signed with the cluster key that was active when it was ordered, so a rotation changes no code.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 #[doc(hidden)]
@@ -42,6 +42,11 @@ const SIGNATURE_BYTES: usize = 64;
 const STOLEN_KEY_GRACE_MS: u64 = 24 * 3_600_000;
 /// The time at which ticket keys are looked up. They never expire, and a retirement is immediate.
 const ANY_TIME_MS: u64 = 0;
+/// The cache of recent codes is emptied when it has this many entries.
+const RECENT_CODES_MAX: usize = 256;
+
+/// The encoded claims and the public key, which together determine a code.
+type CodeInputs = ([u8; CLAIMS_BYTES], [u8; 32]);
 
 /// Returns when a code expires if only the code is known, in Unix milliseconds. A code does not contain the
 /// performance's end, so doors ignore this time and apply the admission rules instead.
@@ -84,6 +89,8 @@ pub struct TicketKeys {
     /// A cache of box offices' signing keys; `None` for those that this node cannot derive. Each entry has
     /// the number of cluster keys that were tried, because a rotation can add the missing one.
     derived: Mutex<BTreeMap<(NodeId, usize), Option<SigningKey>>>,
+    /// The booking page, the confirmation e-mail and its PDF need the same codes within moments.
+    recent: Mutex<HashMap<CodeInputs, String>>,
 }
 
 impl TicketKeys {
@@ -96,6 +103,7 @@ impl TicketKeys {
             keys: KeyRing::open(folder, KeyKind::Ticket)?,
             views: Arc::default(),
             derived: Mutex::default(),
+            recent: Mutex::default(),
         })
     }
 
@@ -121,8 +129,8 @@ impl TicketKeys {
         let office = office.filter(|office| office.stolen_ms.is_none() && may_sign(office, claims));
         let derived = office.and_then(|office| self.office_signing_key(office));
         match derived {
-            Some(signer) => claims.sign(&signer),
-            None => claims.sign(&self.keys.signer(claims.ticket.millis())),
+            Some(signer) => self.sign_cached(claims, &signer),
+            None => self.sign_cached(claims, &self.keys.signer(claims.ticket.millis())),
         }
     }
 
@@ -171,6 +179,20 @@ impl TicketKeys {
     #[must_use]
     pub fn public_keys_for_venue(&self, venue: u32) -> Vec<(u32, [u8; 32])> {
         self.trusted_keys(|office| office.covers_partition(venue)).into_iter().collect()
+    }
+
+    fn sign_cached(&self, claims: &TicketClaims, signer: &(u32, SigningKey)) -> String {
+        let inputs = (claims.to_bytes(signer.0), signer.1.verifying_key().to_bytes());
+        if let Some(code) = self.recent.lock().get(&inputs) {
+            return code.clone();
+        }
+        let code = claims.sign(signer);
+        let mut recent = self.recent.lock();
+        if recent.len() >= RECENT_CODES_MAX {
+            recent.clear();
+        }
+        recent.insert(inputs, code.clone());
+        code
     }
 
     fn trusted_keys(&self, is_wanted: impl Fn(&ConfinedOffice) -> bool) -> PublicKeys {
@@ -311,6 +333,17 @@ mod tests {
         assert_eq!(keys.verify(&code, 0), Ok(claims()));
         assert_eq!(keys.verify(&code, START_MS + 86_400_000), Ok(claims()));
         assert_eq!(keys.verify(&code, START_MS + 86_400_001), Err(CodeError::Over));
+    }
+
+    #[test]
+    fn cached_code_is_not_reused_for_another_serial_or_key() {
+        let folder = tempfile::tempdir().unwrap();
+        let keys = TicketKeys::open(&KeyFolder::open(folder.path()).unwrap()).unwrap();
+        for (serial, secret) in [(1, 1), (2, 1), (1, 2), (1, 1)] {
+            let ticket = TicketClaims { serial, ..claims() };
+            let signer = (1, SigningKey::from_bytes(&[secret; 32]));
+            assert_eq!(keys.sign_cached(&ticket, &signer), ticket.sign(&signer));
+        }
     }
 
     #[test]
