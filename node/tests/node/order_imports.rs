@@ -287,6 +287,7 @@ async fn performance_is_deletable_once_its_import_is_undone() {
     assert!(show.house.app.selling.is_performance_deletable(id).unwrap());
     assert_eq!(show.send("DELETE", &path, &owner, &Value::Null).await.status, 204);
     assert_ne!(listed(), id);
+    assert!(show.house.app.selling.performance_details(id).is_none());
     assert_eq!(show.get(&path, &[]).await.status, 404);
     let orders =
         show.house.app.replica.snapshot().unwrap().ledger().unwrap().performance_orders(id, None, 1).unwrap();

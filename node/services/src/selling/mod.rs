@@ -304,7 +304,8 @@ impl SalesService {
     #[must_use]
     pub fn performance_details(&self, id: PerformanceId) -> Option<PerformanceDetails> {
         self.performance_details_or_draft(id).filter(|details| {
-            !details.is_undated() && !details.event.is_draft() && !details.performance.schedule.is_planned()
+            !details.event.is_draft()
+                && self.0.replica.catalog_cache().read().is_published(&details.performance)
         })
     }
 
