@@ -443,10 +443,10 @@ routes! {
     POST   "/v1/performances/{id}/comps"                          Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("performances.comps.create") needs ServeBuyers => PERFORMANCE_COMPS;
     POST   "/v1/gift-cards"                                       Anywhere Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("gift-cards.create") => GIFT_CARDS_POST;
     GET    "/v1/gift-cards/{id}"                                  Anywhere Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Read("gift-cards.view") => GIFT_CARD;
-    POST   "/v1/gift-cards/{id}/changes"                          Anywhere Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Change("gift-cards.update") needs ServeBuyers => GIFT_CARD_CHANGES;
+    POST   "/v1/gift-cards/{id}/changes"                          Anywhere Organizer(Refund)           Usual Small Api  1 Never  NoStore Change("gift-cards.update") needs Refund => GIFT_CARD_CHANGES;
     POST   "/v1/venues/{id}/gift-card-imports"                    Anywhere Organizer(SettleBalances)   Usual Large Api  1 Never  NoStore Import("gift-cards.import") +OwnData => GIFT_CARD_IMPORTS;
     POST   "/v1/venues/{id}/gift-card-lookups"                    Id       Anyone                      Usual Small Api  1 Browse NoStore Off    => GIFT_CARD_LOOKUPS;
-    POST   "/v1/venues/{id}/gift-card-searches"                   Anywhere Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Change("gift-cards.search") +OwnData +DryRun needs ServeBuyers => GIFT_CARD_SEARCHES;
+    POST   "/v1/venues/{id}/gift-card-searches"                   Anywhere Organizer(Refund)           Usual Small Api  1 Never  NoStore Change("gift-cards.search") +OwnData +DryRun needs Refund => GIFT_CARD_SEARCHES;
     GET    "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Off    => ORDER_IMPORTS;
     POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") needs ServeBuyers => ORDER_IMPORTS_POST;
     POST   "/v1/order-imports/{id}/undo"                          Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Import("order-imports.undo.create") => ORDER_IMPORT_UNDO;
@@ -624,10 +624,10 @@ routes! {
     GET    "/organizer/events/new-standing"                       Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_STANDING_EVENT;
     POST   "/organizer/events/new-standing"                       Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.standing.create") needs Prepare => ORGANIZER_STANDING_EVENT_POST;
     GET    "/organizer/import"                                    Anywhere Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_IMPORT;
-    GET    "/organizer/gift-cards"                                Anywhere Organizer(ViewOrders)       Usual Small Page 1 Report NoStore Off    => ORGANIZER_GIFT_CARDS;
-    POST   "/organizer/gift-cards"                                Anywhere Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Change("gift-cards.search") needs ServeBuyers => ORGANIZER_GIFT_CARD_SEARCH;
+    GET    "/organizer/gift-cards"                                Anywhere Organizer(Refund)           Usual Small Page 1 Report NoStore Off    => ORGANIZER_GIFT_CARDS;
+    POST   "/organizer/gift-cards"                                Anywhere Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("gift-cards.search") needs Refund => ORGANIZER_GIFT_CARD_SEARCH;
     GET    "/organizer/gift-cards/{id}"                           Anywhere Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("gift-cards.view") => ORGANIZER_GIFT_CARD;
-    POST   "/organizer/gift-cards/{id}"                           Anywhere Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Change("gift-cards.update") needs ServeBuyers => ORGANIZER_GIFT_CARD_POST;
+    POST   "/organizer/gift-cards/{id}"                           Anywhere Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("gift-cards.update") needs Refund => ORGANIZER_GIFT_CARD_POST;
     GET    "/organizer/venues/{id}/gift-cards/new"                Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_GIFT_CARD_NEW;
     POST   "/organizer/venues/{id}/gift-cards/new"                Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("gift-cards.create") +OwnData => ORGANIZER_GIFT_CARD_NEW_POST;
     GET    "/organizer/venues/{id}/gift-cards/import"             Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_GIFT_CARD_IMPORT;

@@ -5,7 +5,6 @@ use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::checkout_page::{assert_shows, submit};
-use crate::organization_status::Seller;
 use crate::organizer::organizer_browser;
 use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
@@ -215,9 +214,8 @@ async fn only_the_buyer_gets_the_code_of_credit() {
 }
 
 #[tokio::test]
-async fn staff_issue_find_and_block_a_card_while_refunds_are_frozen() {
+async fn staff_issue_find_and_block_a_card() {
     let show = Box::pin(SalesFixture::open()).await;
-    Seller::of_fixture(&show).operator().ok("PUT", "~/controls", json!({"refunds_frozen": true})).await;
     let mut staff = organizer_browser(&show.house);
     let path = format!("/organizer/venues/{}/gift-cards/new", venue(&show));
     let page = staff.get(&path).await;

@@ -12,7 +12,7 @@ use marquee_ledger::ids::CardId;
 use marquee_ledger::{
     ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrganizationId, RequestKey, VenueId,
 };
-use marquee_state::organizations::{Authority, Capability, Denial, Grant, Permission, Resource};
+use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -73,7 +73,7 @@ impl VenueCards {
     /// Returns the card with the code `search`, or else the newest cards with that suffix and the next page's `before`.
     ///
     /// # Errors
-    /// If the caller may not view orders or look up codes, or the venue does not respond.
+    /// If the caller may not refund, or the venue does not respond.
     #[compile_once]
     pub async fn find(
         &self,
@@ -82,12 +82,8 @@ impl VenueCards {
         before: Option<CardId>,
         limit: usize,
     ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
-        let grant = self.authorize(context, Permission::ViewOrders)?;
-        // These lookups are not limited, so read-only members search only by suffix.
-        if let Some(code) = CardCode::parse(search)
-            && (search.len() > SUFFIX_CHARS_MAX || grant.has(Permission::Refund))
-        {
-            require_role(&grant, Permission::Refund)?;
+        self.authorize(context, Permission::Refund)?;
+        if let Some(code) = CardCode::parse(search) {
             let selection = CardSelection::Code { entered: code.credential(""), is_online: false };
             let mut cards = query_cards(context.replica(), self.venue, selection).await?.cards;
             cards.retain(|state| state.card.seller == Some(self.seller));
@@ -153,13 +149,13 @@ impl VenueCards {
         Ok(remaining)
     }
 
-    fn authorize(self, context: &RequestContext, permission: Permission) -> Result<Grant, Problem> {
+    fn authorize(self, context: &RequestContext, permission: Permission) -> Result<(), Problem> {
         let grant = context.authorize(permission, Resource::AnyVenueOf(self.seller))?;
         if !grant.covers(self.seller.owner(), Some(self.venue)) {
             return Err(Denial::Venue.into());
         }
         audit_notes::note_organization(Some(self.seller));
-        Ok(grant)
+        Ok(())
     }
 
     async fn change(
@@ -235,8 +231,7 @@ pub async fn change_card(
     reason: &str,
 ) -> Result<CardState, Problem> {
     let cards = venue_cards_of(&load_card(context, id).await?.0)?;
-    require_role(&cards.authorize(context, Permission::ViewOrders)?, change.permission())?;
-    context.require_capability(Capability::ServeBuyers, cards.seller)?;
+    cards.authorize(context, change.permission())?;
     let (action, verb) = match change {
         CardChange::Block => (CardAction::SetBlocked(id, true), "blocked"),
         CardChange::Unblock => (CardAction::SetBlocked(id, false), "unblocked"),
@@ -274,16 +269,6 @@ async fn submit(
         Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
         Err(other) => Err(Problem::unexpected(&other)),
     }
-}
-
-/// Checks a permission without its capability: a seller whose refunds are frozen must still stop a stolen card.
-fn require_role(grant: &Grant, permission: Permission) -> Result<(), Problem> {
-    if let Authority::Member(membership) = &grant.authority
-        && !grant.has(permission)
-    {
-        return Err(Denial::Role(membership.role).into());
-    }
-    Ok(())
 }
 
 fn venue_cards_of(state: &CardState) -> Result<VenueCards, Problem> {
