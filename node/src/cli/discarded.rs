@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 use marquee_http::selling::discarded::{ChangeResolutionBody, DiscardedChangeBody, DiscardedChangesBody};
+use marquee_ledger::OrderId;
 use marquee_ledger::discarded::{DiscardedRefusal, PARTNERS_MAX};
 use serde::Serialize;
 use serde_json::json;
@@ -23,7 +24,7 @@ pub(super) struct DiscardedArgs {
     /// Drop each discarded change and e-mail the buyer. With --adopt, drop only those that cannot be adopted.
     #[arg(long, conflicts_with = "plan")]
     pub(super) dismiss: bool,
-    /// Adopt or dismiss only this change. Can be repeated.
+    /// Adopt or dismiss only this change. Can be repeated. Without --order, it also limits --rebook and --refund.
     #[arg(long = "change", value_name = "ID")]
     changes: Vec<String>,
 }
@@ -34,6 +35,9 @@ pub(super) struct DiscardedReport {
     resolved: Vec<ListedChange>,
     open: Vec<ListedChange>,
     unreachable_groups: BTreeSet<String>,
+    /// The orders of the changes that `--change` names, or `None` without that option.
+    #[serde(skip)]
+    selected_orders: Option<Vec<OrderId>>,
 }
 
 #[derive(Serialize)]
@@ -73,6 +77,10 @@ impl DiscardedReport {
         !self.open.is_empty()
     }
 
+    pub(super) fn selects(&self, order: OrderId) -> bool {
+        self.selected_orders.as_ref().is_none_or(|orders| orders.contains(&order))
+    }
+
     /// Lists the changes and adopts the purchases. This precedes the comparison with the gateway, which has fewer details.
     pub(super) async fn begin(client: &mut OperatorClient, args: &DiscardedArgs) -> Result<Self, CliError> {
         let mut report = Self::default();
@@ -82,6 +90,11 @@ impl DiscardedReport {
             return Err(CliError::usage(format!(
                 "--change: {id} is not listed; list the changes with --plan"
             )));
+        }
+        if !args.changes.is_empty() {
+            let selected = report.open.iter().filter(|open| args.selects(&open.change));
+            report.selected_orders =
+                Some(selected.flat_map(|open| &open.change.order_ids).copied().collect());
         }
         report.adopt_purchases(client, args).await?;
         Ok(report)

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::CliError;
 use super::cluster::client::OperatorClient;
 use super::cluster::table::Table;
-use super::discarded::DiscardedArgs;
+use super::discarded::{DiscardedArgs, DiscardedReport};
 
 /// The operator's decision on lost payments.
 #[derive(Debug, Args)]
@@ -44,17 +44,19 @@ impl Recovery {
 }
 
 impl RecoveryArgs {
-    pub(super) fn applies_to(&self, payment: &LostPaymentBody) -> bool {
-        (self.rebook || self.refund) && (self.orders.is_empty() || self.orders.contains(&payment.order_id))
+    pub(super) fn applies_to(&self, payment: &LostPaymentBody, discarded: &DiscardedReport) -> bool {
+        let order = payment.order_id;
+        let is_selected =
+            if self.orders.is_empty() { discarded.selects(order) } else { self.orders.contains(&order) };
+        (self.rebook || self.refund) && is_selected
     }
 
-    /// Rebooks or refunds the chosen payments. A failure becomes the outcome `failed`, so that the other payments proceed.
+    /// Rebooks or refunds the payments. A failure becomes the outcome `failed`, so that the other payments proceed.
     pub(super) async fn apply(
         &self,
         client: &mut OperatorClient,
         mut payments: Vec<LostPaymentBody>,
     ) -> Vec<Recovery> {
-        payments.retain(|payment| self.applies_to(payment));
         let (mut recoveries, mut action) = (Vec::new(), if self.rebook { "rebook" } else { "refund" });
         while !payments.is_empty() {
             let (count, mut rejected) = (payments.len(), Vec::new());

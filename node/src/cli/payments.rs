@@ -446,10 +446,10 @@ async fn reconcile_and_recover(
     let mut discarded = DiscardedReport::begin(client, &recovery.discarded).await?;
     let mut all = fetch_reconciliation(client, days, plan).await?;
     if !plan {
-        all = recover_payments(client, days, recovery, all).await?;
+        all = recover_payments(client, days, recovery, &discarded, all).await?;
         discarded.finish(client, &recovery.discarded, all.unread == 0).await?;
         if recovery.discarded.dismiss && all.recoveries.iter().any(Recovery::is_deferred) {
-            all = recover_payments(client, days, recovery, all).await?;
+            all = recover_payments(client, days, recovery, &discarded, all).await?;
         }
     }
     // `discarded` is newer, and lists each change.
@@ -464,12 +464,14 @@ async fn recover_payments(
     client: &mut OperatorClient,
     days: u32,
     recovery: &RecoveryArgs,
+    discarded: &DiscardedReport,
     earlier: ReconciliationResult,
 ) -> Result<ReconciliationResult, CliError> {
-    if !earlier.lost_payments.iter().any(|payment| recovery.applies_to(payment)) {
+    if !earlier.lost_payments.iter().any(|payment| recovery.applies_to(payment, discarded)) {
         return Ok(earlier);
     }
-    let ReconciliationResult { lost_payments, mut differences, mut recoveries, .. } = earlier;
+    let ReconciliationResult { mut lost_payments, mut differences, mut recoveries, .. } = earlier;
+    lost_payments.retain(|payment| recovery.applies_to(payment, discarded));
     recoveries.retain(|attempt| !attempt.is_deferred());
     recoveries.extend(recovery.apply(client, lost_payments).await);
     let mut all = fetch_reconciliation(client, days, false).await?;

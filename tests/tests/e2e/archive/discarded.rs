@@ -162,6 +162,17 @@ impl ArchiveFixture {
     }
 }
 
+async fn dismiss_and_refund_one(fixture: &ArchiveFixture, plan: &Value) {
+    let lost_payments = plan["lost_payments"].as_array().unwrap();
+    let is_new_purchase = |payment: &&Value| payment["buyer"].to_string().contains("buyer-8@example.org");
+    let order = &lost_payments.iter().find(is_new_purchase).unwrap()["order_id"];
+    let report = fixture.reconcile(&["--dismiss", "--refund", "--change", order.as_str().unwrap()], 1).await;
+    let recovered: Vec<_> =
+        report["recoveries"].as_array().unwrap().iter().map(|each| &each["order_id"]).collect();
+    assert_eq!(recovered, [order], "--change limits --refund: {report}");
+    assert_eq!(report["recoveries"][0]["outcome"], "refunded", "{report}");
+}
+
 /// Restores the node, and checks the list of changes. Then runs `--rebook --refund` if `rebooks` is set, and adopts or
 /// dismisses the rest.
 async fn restore_and_resolve(rebooks: bool, adopts: bool) {
@@ -185,6 +196,9 @@ async fn restore_and_resolve(rebooks: bool, adopts: bool) {
     );
     if rebooks {
         fixture.reconcile(&["--rebook", "--refund"], 1).await;
+    }
+    if !adopts {
+        dismiss_and_refund_one(&fixture, &plan).await;
     }
     let one = fixture.reconcile(&["--adopt", "--change", &lost.paid_invoice], 1).await;
     assert_eq!(one["discarded"]["resolved"][0]["outcome"], "adopted", "{one}");
