@@ -187,7 +187,6 @@ pub async fn run_report_worker(context: Arc<NodeContext>, here: GroupId, clock: 
         loop {
             tokio::time::sleep(interval).await;
             context.rooms.gateway.measure(interval);
-            context.rooms.rotate_holds();
         }
     };
     tokio::select! {

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -15,14 +14,15 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::gate::{UnscheduledRoom, empty_room, should_start_room};
+use super::hold_rate::HoldRate;
 use super::{GatewayQueue, StatusUpdate};
 use crate::context::NodeContext;
 use crate::load::WorkClass;
 use crate::public_cache::ephemeral_term;
 use crate::queries::ReadQuery;
 use crate::queue::{
-    Controller, LEADER_SAMPLE_PERIOD_MS, Pressure, REPORT_INTERVAL_MS, RollingSample, RoomMode, RoomStatus,
-    Sale, SaleState, Sample,
+    Controller, LEADER_SAMPLE_PERIOD_MS, Pressure, RollingSample, RoomMode, RoomStatus, Sale, SaleState,
+    Sample,
 };
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -43,8 +43,7 @@ pub struct LeaderRooms {
     pub(super) active: Mutex<BTreeMap<(GroupId, u128), ActiveRoom>>,
     /// The armed performances, each with the Unix millisecond at which that ends.
     armed: Mutex<BTreeMap<PerformanceId, u64>>,
-    /// The holds that this node has placed in the current report interval, and in the previous one.
-    holds: [AtomicU64; 2],
+    pub(super) holds: HoldRate,
 }
 
 /// The leader's memory of a room. A new leader rebuilds it from the ledger and the reports.
@@ -71,18 +70,7 @@ pub struct RoomQuery {
 impl LeaderRooms {
     /// Counts a placed hold. An unscheduled room starts at the recent rate of holds.
     pub fn record_hold(&self) {
-        self.holds[0].fetch_add(1, Ordering::Relaxed);
-    }
-
-    /// Starts the next report interval.
-    pub(super) fn rotate_holds(&self) {
-        self.holds[1].store(self.holds[0].swap(0, Ordering::Relaxed), Ordering::Relaxed);
-    }
-
-    /// Uses the current interval if it already has more holds, because a rush can begin within one interval.
-    pub(super) fn holds_per_second(&self) -> f64 {
-        let holds = self.holds[0].load(Ordering::Relaxed).max(self.holds[1].load(Ordering::Relaxed));
-        holds as f64 * 1_000.0 / REPORT_INTERVAL_MS as f64
+        self.holds.record();
     }
 
     /// Makes a performance's unscheduled room start at a lower load until `until_ms`, because a rush is expected.

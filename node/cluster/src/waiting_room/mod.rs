@@ -10,6 +10,7 @@
 mod board;
 mod gate;
 mod gateway_queue;
+mod hold_rate;
 mod leader;
 
 pub use board::{RoomBoard, StatusUpdate, ask_leader_briefly, fetch_status, run_report_worker};
