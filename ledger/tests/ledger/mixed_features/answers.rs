@@ -7,9 +7,10 @@ use marquee_ledger::answers::AnswerCorrection;
 use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::pricing::Question;
-use marquee_ledger::{Command, ExtendedCommand, OrderId, levels};
+use marquee_ledger::{Command, ExtendedCommand, OrderId};
 
 use super::online::ORGANIZER;
+use super::transactions::NEWEST_LEVEL;
 use super::world::World;
 use super::{Action, STEPS, selected_seeds, take_steps};
 use crate::fixture::PERFORMANCE;
@@ -38,9 +39,15 @@ fn random_sequences_keep_corrected_answers_until_their_erasure() {
     assert!(selected_seeds().map(run_sequence).sum::<usize>() > 0, "no answer was corrected");
 }
 
+/// The sequence exchanges a ticket again after a waiver, while its code's budget is used up.
+#[test]
+fn a_sequence_that_once_failed_passes() {
+    run_sequence(629_944_261);
+}
+
 /// Returns the number of corrections.
 fn run_sequence(seed: u64) -> usize {
-    let (mut world, mut expected) = (World::new(seed, levels::ANSWER_CORRECTIONS, true), Expected::new());
+    let (mut world, mut expected) = (World::new(seed, NEWEST_LEVEL, true), Expected::new());
     world.seize_allotment();
     Arc::make_mut(world.terms.rules.as_mut().unwrap()).questions.push(Question {
         key: "diet".to_owned(),
