@@ -39,7 +39,6 @@ fn random_sequences_keep_corrected_answers_until_their_erasure() {
     assert!(selected_seeds().map(run_sequence).sum::<usize>() > 0, "no answer was corrected");
 }
 
-/// The sequence exchanges a ticket again after a waiver, while its code's budget is used up.
 #[test]
 fn a_sequence_that_once_failed_passes() {
     run_sequence(629_944_261);
