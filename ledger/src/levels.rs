@@ -170,3 +170,7 @@ pub const PACKAGES: Level = Level(20);
 
 /// From this feature level on, [cards](crate::cards) hold balances and pay for orders.
 pub const CARDS: Level = Level(20);
+
+/// From this feature level on, staff can refund all remaining dates of a purchase at once, each invoice has its own
+/// receivable, and a percentage fee stays with its performance.
+pub const WHOLE_PURCHASES: Level = Level(21);

@@ -31,6 +31,7 @@
 //! | 18 | 20 | Storefronts and their host names. Imported orders and their old barcodes, which going live keeps. Orders record their campaign. |
 //! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. A till's closing does not count adopted cash again. |
 //! | 20 | 22 | Price lists can follow the program day. Orders have an extension record. Refunds name lines, and recorded payments can be reversed. A returning box office is merged. |
+//! | 21 | 23 | All remaining dates of a purchase can be refunded at once. Each invoice has its own receivable, and a percentage fee stays with its performance. Events have a note for visitors. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -72,7 +73,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(20);
+pub const LATEST: Level = Level(21);
 
 /// From this level on, a venue's source can cancel a move without the destination, or take the venue back.
 pub const MOVE_DECISIONS: Level = Level(20);
@@ -234,6 +235,9 @@ pub const GATEWAY_TRACKING: Level = Level(20);
 pub const SETUP_NOTICES: Level = Level(20);
 /// A host name records who claimed it, and stays in service until its replacement is verified.
 pub(crate) const HOST_REPLACEMENTS: Level = Level(20);
+
+/// Actions can cover a whole purchase, and events have a note for visitors.
+pub const WHOLE_PURCHASES: Level = marquee_ledger::levels::WHOLE_PURCHASES;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
