@@ -16,6 +16,7 @@ use crate::money::PostingAccount;
 use crate::office::OfficeRefusal;
 use crate::office::member::{ClerkPermission, ClerkPermissions};
 use crate::order::{GatewayRefundState, Order, PaymentStatus, Refund, TicketStatus};
+use crate::order_kind::OrderKind;
 use crate::refusal::Refusal;
 
 /// Something that can be done with a ticket, or with the money of its order.
@@ -326,8 +327,9 @@ impl Order {
         index: usize,
         is_used: bool,
     ) -> Result<(), Prohibition> {
-        if self.is_card_sale() {
-            check_card_sale(action, party)?;
+        match self.kind() {
+            OrderKind::GiftCardSale => check_card_sale(action, party)?,
+            OrderKind::Tickets | OrderKind::SeasonTicket => {}
         }
         let situation = Situation {
             channel: if party == Party::Buyer && self.has_online_terms() {

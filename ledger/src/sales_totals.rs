@@ -242,7 +242,7 @@ impl SalesTotals {
     /// Adds or subtracts an order with its figures, depending on `sign`.
     pub(crate) fn tally_order(&mut self, order: &Order, sales: &OrderSales, sign: i64) {
         // A card is neither revenue nor attendance until it is spent.
-        if order.is_card_sale() {
+        if !order.kind().is_admission() {
             return;
         }
         let is_sale = match order.status {
@@ -326,7 +326,7 @@ impl Order {
     /// Returns whether the sales totals count the order as waiting, booked or canceled.
     #[must_use]
     pub fn is_in_order_counts(&self) -> bool {
-        if self.is_card_sale() {
+        if !self.kind().is_admission() {
             return false;
         }
         match self.status {

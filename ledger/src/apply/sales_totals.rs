@@ -165,7 +165,7 @@ impl LedgerEntry<'_> {
     /// Returns the totals of the order's performance, once the backfill has reached the order.
     fn totals_counting(&mut self, order: &Order) -> Result<Option<&mut SalesTotals>, FatalError> {
         let totals = self.memory.sales_totals_mut(&self.tables, order.performance)?;
-        Ok(totals.as_mut().filter(|totals| order.id <= totals.through && !order.is_card_sale()))
+        Ok(totals.as_mut().filter(|totals| order.id <= totals.through && order.kind().is_admission()))
     }
 
     /// Writes the sales totals that the entry may have changed.

@@ -11,6 +11,7 @@ use crate::accounting::{JournalAccount, TaxClass};
 use crate::history::Actor;
 use crate::money::PostingAccount::{Bank, Chargebacks, Fees, Gateway, Goodwill, Sales};
 use crate::order::{Order, OrderStatus, RefundStatus, TicketStatus};
+use crate::order_kind::OrderKind;
 use crate::pricing::{LineKind, TaxTotal};
 use crate::purchase::{TillMethod, TillPayment};
 
@@ -63,8 +64,10 @@ impl OrderAccount {
         let mut lines = Vec::with_capacity(order.lines().len());
         for ordered in order.lines() {
             let (item, ticket) = match ordered.kind {
-                LineKind::Ticket(index) if order.is_card_sale() => (Item::StoredValue, Some(index)),
-                LineKind::Ticket(index) => (Item::Ticket, Some(index)),
+                LineKind::Ticket(index) => match order.kind() {
+                    OrderKind::Tickets | OrderKind::SeasonTicket => (Item::Ticket, Some(index)),
+                    OrderKind::GiftCardSale => (Item::StoredValue, Some(index)),
+                },
                 LineKind::TicketFee(index) => (Item::TicketFee, Some(index)),
                 LineKind::OrderFee => (Item::OrderFee, None),
                 LineKind::AddOn { .. } => (Item::AddOn, None),

@@ -274,7 +274,7 @@ impl ReceiptLines {
             performance: order.performance,
             places: tickets
                 .iter()
-                .filter_map(|index| order.tickets.get(*index).filter(|_ticket| !order.is_card_sale()))
+                .filter_map(|index| order.tickets.get(*index).filter(|_ticket| order.kind().is_admission()))
                 .map(|ticket| ticket.place)
                 .collect(),
             amount: 0,

@@ -118,7 +118,7 @@ impl Order {
     /// Returns whether the tickets were sold in a package, or replace such tickets.
     #[must_use]
     pub fn is_package(&self) -> bool {
-        self.pricing.as_deref().is_some_and(Pricing::is_package)
+        self.kind().is_in_package()
     }
 
     /// Gives a package's order its refund terms, on any channel: no refund, and the performance's deadline for exchanges.

@@ -178,7 +178,11 @@ impl Draft<'_> {
             let is_transferred =
                 |(order, ticket): TicketIndex| self.order(order).tickets[ticket].gift.is_some();
             let closest = values.iter().min_by_key(|(ticket, value)| {
-                (self.order(ticket.0).is_card_sale(), is_transferred(**ticket), value.abs_diff(amount))
+                (
+                    !self.order(ticket.0).kind().is_admission(),
+                    is_transferred(**ticket),
+                    value.abs_diff(amount),
+                )
             });
             let Some((&ticket, &value)) = closest else { break };
             values.remove(&ticket);

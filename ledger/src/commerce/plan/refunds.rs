@@ -52,7 +52,7 @@ impl Draft<'_> {
     /// Refunds `amount` for `order` from the payments of `payers`, and then from the purchase's others, newest first.
     pub(super) fn refund_from(&mut self, payers: &[usize], order: usize, mut amount: i64, reason: &str) {
         // No card has paid for a card.
-        if !self.order(order).is_card_sale() {
+        if self.order(order).kind().is_admission() {
             amount = self.refund_to_cards(payers, order, amount, reason);
         }
         self.refund_money(payers, order, amount, reason);

@@ -101,7 +101,12 @@ async fn list_organization_orders(
     let orders = SellerOrders::select(request.context, Some(request.record.id), &params)?;
     let page = orders.page(cursor, pagination.limit).await;
     Ok(axum::Json(SellerOrderListBody {
-        items: page.orders.iter().filter(|order| !order.is_card_sale()).map(SellerOrderBody::new).collect(),
+        items: page
+            .orders
+            .iter()
+            .filter(|order| order.kind().is_admission())
+            .map(SellerOrderBody::new)
+            .collect(),
         next: page.next.and_then(encode_cursor),
         is_partial: !page.gaps.is_empty(),
     }))

@@ -28,7 +28,7 @@ impl SalesService {
     ) -> Option<String> {
         let ticket = order.tickets.get(usize::from(index))?;
         let replica = &self.0.replica;
-        if order.is_card_sale()
+        if !order.kind().is_admission()
             || !self.may_see_ticket_code(order, usize::from(index), asker)
             || !is_order_trusted(&replica.context().views.current(), replica.id(), order)
         {

@@ -352,7 +352,7 @@ async fn list_my_bookings(
     let before = page.decode_cursor::<OrderId>()?;
     let mut found =
         app.selling.list_account_orders(signed.account, OrderFilter::Bought, before, page.limit).await?;
-    found.orders.retain(|stored| !stored.order.is_card_sale());
+    found.orders.retain(|stored| stored.order.kind().is_admission());
     let records = RemoteRecords::for_page(&app.replica, &mut found).await;
     let show =
         |stored: &OrderWithReceipt| {

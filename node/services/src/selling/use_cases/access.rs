@@ -104,7 +104,7 @@ pub fn load_authorized_ticket(
     let unknown = || Problem::not_found("ticket");
     let index = id.index().ok_or_else(unknown)?;
     let order = node.selling().order_with_receipt(id.order())?.ok_or_else(unknown)?.order;
-    if order.is_card_sale() || usize::from(index) >= order.tickets.len() {
+    if !order.kind().is_admission() || usize::from(index) >= order.tickets.len() {
         return Err(unknown());
     }
     let Some(role) = node.selling().ticket_role(&order, index, credentials) else {

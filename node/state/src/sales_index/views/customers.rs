@@ -164,7 +164,7 @@ fn purchase_amounts(order: &Order) -> [i64; 4] {
         return [0; 4];
     }
     // The orders that a card pays for have the tickets and the revenue.
-    if order.is_card_sale() {
+    if !order.kind().is_admission() {
         return [1, 0, 0, 0];
     }
     let tickets = order.valid_tickets().count() as u32;
