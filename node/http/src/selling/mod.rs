@@ -27,6 +27,7 @@ pub(crate) mod order_imports;
 pub(crate) mod packages;
 pub mod payments;
 pub mod promo_codes;
+pub mod purchase_details;
 pub mod purchase_summary;
 pub mod queue;
 pub mod remote_seat_maps;

@@ -11,4 +11,6 @@ basket-lost-words = Die Reservierung ist abgelaufen oder die Vorstellung wurde a
 basket-bought-together = In diesem Kauf
 problem-basket-limit = Ihr Warenkorb ist voll
 problem-basket-limit-words = Ein Warenkorb fasst bis zu 20 Vorstellungen und 200 Tickets. Bitte bezahlen Sie zuerst diese, und wählen Sie dann weitere.
+purchase-item-past = Vergangen
+purchase-item-performance-canceled = Vorstellung abgesagt
 basket-paid-with = Gemeinsame Zahlung mit

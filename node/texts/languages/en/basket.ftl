@@ -11,4 +11,6 @@ basket-lost-words = The reservation has ended or the performance was canceled. Y
 basket-bought-together = In this purchase
 problem-basket-limit = Your basket is full
 problem-basket-limit-words = A basket holds up to 20 performances and 200 tickets. Please pay for these first, and then choose more.
+purchase-item-past = Past
+purchase-item-performance-canceled = Performance canceled
 basket-paid-with = Shares the payment of

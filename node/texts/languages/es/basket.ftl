@@ -11,4 +11,6 @@ basket-lost-words = La reserva ha caducado o la función se ha cancelado. No se 
 basket-bought-together = En esta compra
 problem-basket-limit = Su cesta está llena
 problem-basket-limit-words = Una cesta admite hasta 20 funciones y 200 entradas. Pague primero estas y elija más después.
+purchase-item-past = Pasada
+purchase-item-performance-canceled = Función cancelada
 basket-paid-with = Comparte el pago de
