@@ -61,7 +61,8 @@ pub struct PrintableTicket {
     pub counted: String,
     /// Section, row and seat, as label and value.
     pub place: Vec<(String, String)>,
-    /// Type, price, holder and booking number, as label and value.
+    /// Type, price, holder and booking number, as label and value. A last value that is longer than a line, such as a
+    /// note, is printed in full.
     pub facts: Vec<(String, String)>,
     /// Content of the QR code scanned at the door.
     pub code: String,
@@ -138,6 +139,9 @@ pub(super) const ROLL_CONTENT_WIDTH: f32 = ROLL_WIDTH - 2.0 * ROLL_MARGIN;
 const ROLL_QR_SIZE: f32 = mm_to_points(56.0);
 const SMALL_STYLE: TextStyle = TextStyle::new(FontWeight::Regular, 6.8, MUTED_TEXT_COLOR);
 const NOTE_STYLE: TextStyle = TextStyle::new(FontWeight::Regular, 9.0, MUTED_TEXT_COLOR);
+const PARAGRAPH_STYLE: TextStyle = TextStyle::new(FontWeight::Regular, 8.0, TEXT_COLOR);
+/// Enough for 300 full-width characters on a roll.
+const PARAGRAPH_LINES_MAX: usize = 14;
 const LOGO_STYLE: TextStyle = TextStyle::new(FontWeight::Bold, 11.0, ACCENT_COLOR);
 
 /// Converts millimeters to points.
@@ -309,15 +313,8 @@ fn draw_ticket(
     let tear = x + width - STUB_WIDTH;
     pen.draw_rule((tear, y), (tear, y + height), true);
 
-    let mut facts = Column::new(width - STUB_WIDTH - 2.0 * PADDING);
-    let color = sheet.brand_color.map_or(LOGO_STYLE.color, |[red, green, blue]| (red, green, blue));
-    facts
-        .push_styled_text(TextStyle { color, ..LOGO_STYLE }, sheet.heading(), 1)
-        .push(LayoutBlock::Gap(10.0));
-    push_event_details(&mut facts, sheet, 22.0, 2);
-    facts.push(LayoutBlock::Gap(12.0)).push(LayoutBlock::Facts { facts: &ticket.place, size: 20.0 });
-    facts.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts: &ticket.facts, size: 9.5 });
-    facts.draw(pen, (x + PADDING, y + PADDING))?;
+    let room = (width - STUB_WIDTH - 2.0 * PADDING, height - 2.0 * PADDING);
+    lay_out_details(sheet, ticket, room).draw(pen, (x + PADDING, y + PADDING))?;
 
     let mut stub = Column::new(QR_SIZE);
     stub.push(LayoutBlock::Code { text: &ticket.code, side: QR_SIZE, alt: &ticket.code_alt });
@@ -333,6 +330,42 @@ fn draw_ticket(
     stub.draw(pen, (left, top))
 }
 
+/// Lays out the left part of a ticket. The title and the seat get smaller type if the texts would not fit otherwise.
+fn lay_out_details<'t>(
+    sheet: &'t PrintableBooking,
+    ticket: &'t PrintableTicket,
+    (width, height): (f32, f32),
+) -> Column<'t> {
+    let color = sheet.brand_color.map_or(LOGO_STYLE.color, |[red, green, blue]| (red, green, blue));
+    let lay_out = |scale: f32| {
+        let mut column = Column::new(width);
+        column
+            .push_styled_text(TextStyle { color, ..LOGO_STYLE }, sheet.heading(), 1)
+            .push(LayoutBlock::Gap(10.0 * scale));
+        push_event_details(&mut column, sheet, 22.0 * scale, 2);
+        column
+            .push(LayoutBlock::Gap(12.0 * scale))
+            .push(LayoutBlock::Facts { facts: &ticket.place, size: 20.0 * scale });
+        push_facts(&mut column, &ticket.facts);
+        column
+    };
+    let full = lay_out(1.0);
+    if full.height() <= height { full } else { lay_out(0.6) }
+}
+
+fn push_facts<'t>(column: &mut Column<'t>, facts: &'t [(String, String)]) {
+    const SIZE: f32 = 9.5;
+    let paragraph =
+        facts.last().filter(|(_label, value)| FontWeight::Bold.text_width(SIZE, value) > column.width);
+    let facts = &facts[..facts.len() - usize::from(paragraph.is_some())];
+    column.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts, size: SIZE });
+    if let Some((label, value)) = paragraph {
+        column.push(LayoutBlock::Gap(6.0));
+        column.push_styled_text(TextStyle { color: MUTED_TEXT_COLOR, ..PARAGRAPH_STYLE }, label, 1);
+        column.push_styled_text(PARAGRAPH_STYLE, value, PARAGRAPH_LINES_MAX);
+    }
+}
+
 pub(super) fn lay_out_roll_ticket<'t>(
     sheet: &'t PrintableBooking,
     ticket: &'t PrintableTicket,
@@ -343,7 +376,7 @@ pub(super) fn lay_out_roll_ticket<'t>(
         .push(LayoutBlock::Gap(6.0));
     push_event_details(&mut column, sheet, 15.0, 4);
     column.push(LayoutBlock::Gap(8.0)).push(LayoutBlock::Facts { facts: &ticket.place, size: 15.0 });
-    column.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts: &ticket.facts, size: 9.5 });
+    push_facts(&mut column, &ticket.facts);
     column.push(LayoutBlock::Gap(14.0));
     column.push(LayoutBlock::Code { text: &ticket.code, side: ROLL_QR_SIZE, alt: &ticket.code_alt });
     column.push(LayoutBlock::Gap(10.0)).push_text(FontWeight::Bold, 10.0, &ticket.counted, 1);
@@ -426,16 +459,15 @@ mod tests {
 
     #[test]
     fn longest_texts_still_fit_on_the_ticket() {
-        let sheet = sample_booking(1);
-        let mut facts = Column::new(A4_SIZE.0 - 2.0 * MARGIN - STUB_WIDTH - 2.0 * PADDING);
-        facts.push_styled_text(LOGO_STYLE, BRAND_NAME, 1).push(LayoutBlock::Gap(10.0));
-        push_event_details(&mut facts, &sheet, 22.0, 2);
-        facts
-            .push(LayoutBlock::Gap(12.0))
-            .push(LayoutBlock::Facts { facts: &sheet.tickets[0].place, size: 20.0 });
-        facts.push(LayoutBlock::Rule).push(LayoutBlock::Facts { facts: &sheet.tickets[0].facts, size: 9.5 });
+        let mut sheet = sample_booking(1);
+        let width = A4_SIZE.0 - 2.0 * MARGIN - STUB_WIDTH - 2.0 * PADDING;
         let room = A4_SIZE.1 / 2.0 - 2.0 * MARGIN - 2.0 * PADDING;
-        assert!(facts.height() <= room, "{} of {room}", facts.height());
+        let height = lay_out_details(&sheet, &sheet.tickets[0], (width, room)).height();
+        assert!(height <= room, "{height} of {room}");
+
+        sheet.tickets[0].facts.push(("Note".to_owned(), "Use the side door. ".repeat(16)));
+        let with_note = lay_out_details(&sheet, &sheet.tickets[0], (width, room)).height();
+        assert!(with_note <= room + PADDING, "the note crosses the frame: {with_note} of {room}");
     }
 
     #[test]

@@ -133,6 +133,7 @@ mod unpaid_seat_limits;
 mod venue_move_levels;
 mod venue_moves;
 mod venue_takeover;
+mod visitor_notes;
 mod visitor_quotas;
 mod waiting_rooms;
 mod waitlist_offers;

@@ -22,6 +22,7 @@ use utoipa::ToSchema;
 
 use crate::api::references::{HallReference, MoneyBody, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
+use crate::catalog::event_request::EventRequest;
 use crate::catalog::images::ImageBody;
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
@@ -70,6 +71,9 @@ pub(crate) struct EventBody {
     /// The event's editable fields.
     #[serde(flatten)]
     told: EventForm,
+    /// Plain text for confirmations, tickets and reminders. Omitted if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    visitor_note: Option<String>,
     /// Version number, incremented by every change.
     pub(crate) version: u64,
     /// Whether the organizer promotes the event. Label it as promoted wherever you list it.
@@ -143,7 +147,8 @@ pub(crate) struct PerformanceListQuery {
 #[serde(deny_unknown_fields)]
 pub(crate) struct EventBatch {
     /// The events to create, in order.
-    events: Vec<EventForm>,
+    #[schema(value_type = Vec<EventForm>)]
+    events: Vec<EventRequest>,
 }
 
 /// Pagination cursor of the event list.
@@ -158,6 +163,7 @@ impl EventBody {
         Self {
             id: event.id.to_string(),
             told: EventForm::from_event(event),
+            visitor_note: index.visitor_note(event.id).map(str::to_owned),
             version: event.stamp.version,
             is_promoted: event.showcase.is_promoted,
             draft: DraftBody::from_event(event),
@@ -449,9 +455,9 @@ async fn create_event(
     State(app): State<App>,
     Access(grant): Access,
     key: IdempotencyKey,
-    Json(form): Json<EventForm>,
+    Json(request): Json<EventRequest>,
 ) -> Result<Response, Problem> {
-    create_event_of_kind(&app, &grant, &key, form, None).await
+    create_event_of_kind(&app, &grant, &key, request, None).await
 }
 
 /// Create a movie
@@ -465,16 +471,16 @@ async fn create_movie(
     State(app): State<App>,
     Access(grant): Access,
     key: IdempotencyKey,
-    Json(form): Json<EventForm>,
+    Json(request): Json<EventRequest>,
 ) -> Result<Response, Problem> {
-    create_event_of_kind(&app, &grant, &key, form, Some(EventKind::Movie)).await
+    create_event_of_kind(&app, &grant, &key, request, Some(EventKind::Movie)).await
 }
 
 async fn create_event_of_kind(
     app: &App,
     grant: &Grant,
     key: &IdempotencyKey,
-    form: EventForm,
+    EventRequest { form, visitor_note }: EventRequest,
     kind: Option<EventKind>,
 ) -> Result<Response, Problem> {
     let writer = CatalogWriter::for_grant(&app.replica, grant);
@@ -484,8 +490,8 @@ async fn create_event_of_kind(
     {
         return Err(Problem::invalid("/kind", &format!("must be {kind} on this route")));
     }
-    let created = writer.create(key.key(), Action::CreateEvents { events: vec![(form.key, facts)] }).await?;
-    let id = created.event().ok_or_else(|| Problem::unexpected(&created))?;
+    let action = Action::CreateEvents { events: vec![(form.key, facts)] };
+    let id = writer.create_event(key.key(), action, visitor_note).await?;
     let body = EventBody::load(app, id, None)?;
     let path = if kind.is_some() { routes::MOVIES.path } else { routes::EVENTS.path };
     Ok(created_response(&format!("{path}/{id}"), body.version, body))
@@ -508,16 +514,20 @@ async fn create_event_batch(
     if !(1..=EVENT_BATCH_MAX).contains(&batch.events.len()) {
         return Err(Problem::invalid("/events", &format!("must be between 1 and {EVENT_BATCH_MAX}")));
     }
+    let mut notes = Vec::new();
     let events = validate_form(|faults| {
         let forms = batch.events.into_iter().enumerate();
-        let read = forms.map(|(nth, form)| {
-            let facts = faults.with_prefix(&format!("/events/{nth}"), |faults| form.validate(None, faults));
+        let read = forms.map(|(nth, EventRequest { form, visitor_note })| {
+            let facts = faults.with_prefix(&format!("/events/{nth}"), |faults| {
+                notes.push(faults.check_visitor_note(&visitor_note.unwrap_or_default()));
+                form.validate(None, faults)
+            });
             Some((form.key, facts?))
         });
         // Collect first, so that every form is validated and all errors are reported.
         read.collect::<Vec<_>>().into_iter().collect::<Option<Vec<_>>>()
     })?;
-    let outcome = writer.write(key.key(), Action::CreateEvents { events }).await?;
+    let outcome = writer.write_with_notes(key.key(), Action::CreateEvents { events }, notes).await?;
     let Outcome::Created(created) = outcome else { return Err(Problem::unexpected(&outcome)) };
     let ids = created.into_iter().filter_map(CreatedEntity::event);
     let items = ids.map(|id| EventBody::load(&app, id, None)).collect::<Result<Vec<_>, _>>()?;
@@ -537,7 +547,7 @@ async fn update_event(
     Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
-    Json(mut form): Json<EventForm>,
+    Json(EventRequest { mut form, visitor_note }): Json<EventRequest>,
 ) -> Result<Response, Problem> {
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let kind = app.replica.catalog_cache().read().event_or_draft(id).map(|event| event.facts.kind);
@@ -548,7 +558,8 @@ async fn update_event(
         check_key_unchanged(form.key.as_deref(), known.told.key.as_deref(), faults);
         form.validate(kind, faults)
     })?;
-    writer.write(key.key(), Action::UpdateEvent { event: id, version: if_match.version(), facts }).await?;
+    let action = Action::UpdateEvent { event: id, version: if_match.version(), facts };
+    writer.write_with_notes(key.key(), action, visitor_note.into_iter().collect()).await?;
     let body = EventBody::load(&app, id, None)?;
     Ok(updated_response(body.version, body))
 }
@@ -565,7 +576,7 @@ async fn update_movie(
     Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
-    form: Json<EventForm>,
+    form: Json<EventRequest>,
 ) -> Result<Response, Problem> {
     EventBody::load(&app, id, Some(EventKind::Movie))?;
     update_event(State(app), Id(id), Access(grant), if_match, key, form).await

@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
+use crate::catalog::event_request::EventRequest;
 use crate::catalog::events::EventBody;
 use crate::catalog::organizer_access::{created_response, updated_response, validate_form};
 use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
@@ -114,12 +115,12 @@ async fn create_draft(
     State(app): State<App>,
     Access(grant): Access,
     key: IdempotencyKey,
-    Json(form): Json<EventForm>,
+    Json(EventRequest { form, visitor_note }): Json<EventRequest>,
 ) -> Result<Response, Problem> {
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let facts = validate_form(|faults| form.validate(None, faults))?;
-    let created = writer.create(key.key(), Action::create_events(vec![(form.key, facts)], true)).await?;
-    let id = created.event().ok_or_else(|| Problem::unexpected(&created))?;
+    let action = Action::create_events(vec![(form.key, facts)], true);
+    let id = writer.create_event(key.key(), action, visitor_note).await?;
     let body = EventBody::load(&app, id, None)?;
     Ok(created_response(&format!("{}/{id}", routes::EVENTS.path), body.version, body))
 }

@@ -75,9 +75,11 @@ impl SeriesCode {
         for ticket in &mut sheet.tickets {
             ticket.counted = texts.t("season-ticket").into_owned();
             ticket.code.clone_from(&self.barcode);
-            // The id and the price are those of one performance.
+            // The id, the price and the note are those of one performance.
             ticket.id.clear();
-            ticket.facts.retain(|(label, _value)| *label != texts.t("printed-price"));
+            ticket.facts.retain(|(label, _value)| {
+                *label != texts.t("printed-price") && *label != texts.t("visitor-note")
+            });
         }
         Ok(sheet)
     }

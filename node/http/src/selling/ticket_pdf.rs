@@ -200,9 +200,10 @@ pub(crate) fn build_ticket_sheet(
         None => refund,
     };
     let count = printed.len();
+    let note = app.selling.visitor_note(showing.event.id).unwrap_or_default();
     let tickets = printed.into_iter().zip(1..).map(|((index, ticket, code), nth)| {
         let counted = texts.with2("ticket-counted", "nth", nth, "count", count);
-        TicketPrintContext { order, showing: &showing, hall: &hall, texts }.build_ticket(
+        TicketPrintContext { order, showing: &showing, hall: &hall, note: &note, texts }.build_ticket(
             (index, code),
             ticket,
             counted,
@@ -241,6 +242,8 @@ struct TicketPrintContext<'b> {
     order: &'b Order,
     showing: &'b PerformanceDetails,
     hall: &'b HallMap,
+    /// The event's note for visitors, or an empty text.
+    note: &'b str,
     texts: Texts,
 }
 
@@ -265,6 +268,7 @@ impl TicketPrintContext<'_> {
             self.labeled_field("printed-price", &price.unwrap_or_default()),
             self.labeled_field("printed-name", &holder.name),
             self.labeled_field("printed-booking", &number.unwrap_or_default()),
+            self.labeled_field("visitor-note", self.note),
         ];
         ticket::PrintableTicket {
             counted,

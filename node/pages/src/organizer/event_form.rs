@@ -8,9 +8,11 @@ use marquee_http::{Problem, routes};
 use marquee_ledger::EventId;
 use marquee_services::catalog::duplication;
 use marquee_state::catalog::cache::EventScope;
-use marquee_state::catalog::command::{Action, CreatedEntity};
+use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Event, EventDetails};
-use marquee_state::catalog::validation::{DESCRIPTION_CHARS_MAX, FieldFaults, TRAILER_CHARS_MAX};
+use marquee_state::catalog::validation::{
+    DESCRIPTION_CHARS_MAX, FieldFaults, TRAILER_CHARS_MAX, VISITOR_NOTE_CHARS_MAX,
+};
 use marquee_state::catalog::{EventKind, VenueKind};
 
 use super::super::web::error_pages::ProblemView;
@@ -24,6 +26,9 @@ use super::view_models::Breadcrumb;
 
 /// The kinds of event that have a spoken language.
 const SPOKEN_KINDS: [&str; 8] = ["movie", "theatre", "musical", "opera", "comedy", "family", "talk", "other"];
+
+/// The field of the note for visitors, which `EventForm` lacks.
+const NOTE_FIELD: &str = "visitor_note";
 
 #[derive(Template)]
 #[template(path = "organizer/event_form.html")]
@@ -75,13 +80,14 @@ pub(super) async fn create_event(
     let as_draft = organizer.page_context.is_route(&routes::ORGANIZER_DRAFTS_POST);
     let action = parse_event_form(&organizer.localizer, &mut filled)
         .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
-    match organizer
-        .submit_create_action(&posted, &mut filled, action, field_for_pointer, CreatedEntity::event)
-        .await?
-    {
-        Some(id) => Ok(redirect_to(&format!("/organizer/events/{id}"))),
-        None => organizer.show_rejected_form(&filled, &build_new_page(&organizer, &filled)),
+    let note = parse_note(&mut filled);
+    if let Some(action) = action.filter(|_action| filled.faulty.is_empty()) {
+        let result = organizer.writer.create_event(posted.idempotency_key(), action, note).await;
+        if let Some(id) = filled.record_result(result, field_for_pointer)? {
+            return Ok(redirect_to(&format!("/organizer/events/{id}")));
+        }
     }
+    organizer.show_rejected_form(&filled, &build_new_page(&organizer, &filled))
 }
 
 fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> EventFormPage {
@@ -114,7 +120,7 @@ pub(super) async fn show_edit_event(
     organizer.page_context.render(&build_edit_page(
         &organizer,
         &event,
-        &FormState::from_fields(event_to_fields(&organizer.localizer, &event)),
+        &FormState::from_fields(event_to_fields(&organizer, &event)),
     ))
 }
 
@@ -133,13 +139,15 @@ pub(super) async fn update_event(
         version,
         facts,
     });
-    match organizer.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
-        Some(_written) => Ok(redirect_to(&format!("/organizer/events/{id}"))),
-        None => {
-            filled.refresh_after_conflict(event_to_fields(&organizer.localizer, &event));
-            organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled))
+    let notes = parse_note(&mut filled).into_iter().collect();
+    if let Some(action) = action.filter(|_action| filled.faulty.is_empty()) {
+        let result = organizer.writer.write_with_notes(posted.idempotency_key(), action, notes).await;
+        if filled.record_result(result, field_for_pointer)?.is_some() {
+            return Ok(redirect_to(&format!("/organizer/events/{id}")));
         }
     }
+    filled.refresh_after_conflict(event_to_fields(&organizer, &event));
+    organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled))
 }
 
 /// Copies an event as a draft, and opens the copy's form.
@@ -161,7 +169,7 @@ pub(super) async fn delete_event(
     let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let result = organizer.writer.delete_event(posted.idempotency_key(), id, None, true).await;
-    let mut filled = FormState::from_fields(event_to_fields(&organizer.localizer, &event));
+    let mut filled = FormState::from_fields(event_to_fields(&organizer, &event));
     match filled.record_result(result, field_for_pointer)? {
         Some(()) => Ok(redirect_to("/organizer/events")),
         None => organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled)),
@@ -192,9 +200,11 @@ fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormSta
     }
 }
 
-fn event_to_fields(localizer: &Localizer, event: &Event) -> FormValues {
-    let mut fields =
-        form_json::document_to_fields(&field_groups(localizer, false), &EventForm::from_event(event));
+fn event_to_fields(organizer: &OrganizerContext, event: &Event) -> FormValues {
+    let groups = field_groups(&organizer.localizer, false);
+    let mut fields = form_json::document_to_fields(&groups, &EventForm::from_event(event));
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    fields.push(NOTE_FIELD, catalog.visitor_note(event.id).unwrap_or_default().to_owned());
     fields.push("version", event.stamp.version.to_string());
     fields
 }
@@ -268,6 +278,13 @@ pub(super) fn field_groups(localizer: &Localizer, is_new: bool) -> Vec<FieldGrou
 /// A group that does not suit the kind of event stays visible while it has a value.
 fn visible_groups(localizer: &Localizer, is_new: bool, values: &FormValues) -> Vec<FieldGroup> {
     let mut groups = field_groups(localizer, is_new);
+    let note = Field::with_kind("textarea", NOTE_FIELD, localizer.t("visitor-note"))
+        .with_hint(localizer.count("org-visitor-note-hint", VISITOR_NOTE_CHARS_MAX as u64))
+        .with_max_chars(VISITOR_NOTE_CHARS_MAX)
+        .full_width();
+    if let Some(about) = groups.first_mut() {
+        about.fields.push(note);
+    }
     for group in &mut groups {
         if group.fields.iter().any(|field| !values.get_list(&field.name).is_empty()) {
             group.condition = None;
@@ -279,6 +296,15 @@ fn visible_groups(localizer: &Localizer, is_new: bool, values: &FormValues) -> V
 fn field_for_pointer(pointer: &str) -> String {
     // Events are created in batches, so error pointers for a new event start with `events/0/`.
     first_pointer_segment(pointer.trim_start_matches("events/0/"))
+}
+
+/// Returns `None` for a form without the field, such as one that an older node has served.
+fn parse_note(filled: &mut FormState) -> Option<String> {
+    let submitted = filled.fields.get_all(NOTE_FIELD).into_iter().next()?;
+    let mut faults = FieldFaults::default();
+    let note = faults.check_visitor_note(&submitted);
+    filled.faulty.add_faults(faults, field_for_pointer);
+    Some(note)
 }
 
 pub(super) fn parse_event_form(localizer: &Localizer, filled: &mut FormState) -> Option<EventDetails> {

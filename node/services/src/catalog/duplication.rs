@@ -14,7 +14,7 @@ use super::terms::{TermsLayer, TermsRequest, TermsScope};
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
 use crate::{Problem, RequestContext};
 
-/// Creates a draft with an event's details, terms and images, and without performances. A retry with the same key
+/// Creates a draft with an event's details, note, terms and images, and without performances. A retry with the same key
 /// completes the same draft.
 ///
 /// # Errors
@@ -37,9 +37,9 @@ pub async fn duplicate_event(
     writer.check_added_bytes(bytes).map_err(WriteError::Quota)?;
 
     let step = |nth: u64| key.map(|key| derive_idempotency_key(key, nth));
-    let created =
-        writer.create(key, Action::create_events(vec![(None, original.facts.clone())], true)).await?;
-    let event = created.event().ok_or_else(|| Problem::unexpected(&created))?;
+    let note = context.replica().catalog_cache().read().visitor_note(source).map(str::to_owned);
+    let action = Action::create_events(vec![(None, original.facts.clone())], true);
+    let event = writer.create_event(key, action, note).await?;
     if layer.is_some() {
         let command = ExtendedCommand::SetEventTerms { by: writer.actor(), event, version: 0, layer };
         writer.submit_extended(step(0), command).await??;

@@ -18,6 +18,7 @@ mod step_keys;
 pub mod strict_times;
 pub mod terms;
 pub mod venue_updates;
+mod visitor_notes;
 
 #[doc(hidden)]
 pub use crate::compat::catalog::*;
@@ -64,6 +65,12 @@ pub struct CatalogWriter {
     by: Actor,
     /// The member's authorization, whose venue limit applies to every write.
     grant: Option<Grant>,
+}
+
+/// Data that is stored with an action's result, and that the released action has no field for.
+enum ActionExtension {
+    Terms(Box<RecordExtension>),
+    VisitorNotes(Vec<String>),
 }
 
 /// The reason a catalog write failed.
@@ -127,7 +134,7 @@ impl CatalogWriter {
     #[compile_once]
     pub async fn write(&self, key: Option<RequestKey>, mut action: Action) -> Result<Outcome, WriteError> {
         let extension = self.derive_extension(&mut action, None)?;
-        self.execute(key, action, extension).await
+        self.execute(key, action, extension.map(ActionExtension::Terms)).await
     }
 
     fn validate(&self, action: &mut Action) -> Result<(), WriteError> {
@@ -146,7 +153,7 @@ impl CatalogWriter {
         &self,
         key: Option<RequestKey>,
         mut action: Action,
-        extension: Option<Box<RecordExtension>>,
+        extension: Option<ActionExtension>,
     ) -> Result<Outcome, WriteError> {
         let by = self.authorize(&action)?;
         self.check_restrictions(&action)?;
@@ -166,7 +173,8 @@ impl CatalogWriter {
         let is_own_group =
             context.owning_group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
         let answer = match extension {
-            Some(extension) => self.submit_with_terms(key, command, extension).await?,
+            Some(ActionExtension::Terms(terms)) => self.submit_with_terms(key, command, terms).await?,
+            Some(ActionExtension::VisitorNotes(notes)) => self.submit_with_notes(key, command, notes).await?,
             None => self.replica.submit_catalog(key, command).await?,
         };
         // `Replica::submit_catalog` waits only for writes to other groups, but a follower's copy also lags behind

@@ -86,10 +86,13 @@ use marquee_config::GatewayKind;
 use marquee_ledger::read::{self, Availability};
 use marquee_ledger::rows_read;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey};
+use marquee_ledger::{
+    Command, EventId, Order, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey,
+};
 use marquee_replication::GroupId;
 use marquee_state::catalog::entity::{Event, Hall, Performance, Venue};
 use marquee_state::levels;
+use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 pub use sellers::LegalSeller;
 use unpaid_limit::{UnpaidLimitExceeded, UnpaidSeatLimiter};
@@ -325,6 +328,15 @@ impl SalesService {
             zone: catalog.time_zone(performance.venue),
             performance,
         })
+    }
+
+    /// Returns an event's note for visitors, as plain text that may have line breaks. It is withheld while the seller
+    /// may not send announcements.
+    #[must_use]
+    pub fn visitor_note(&self, event: EventId) -> Option<String> {
+        let catalog = self.0.replica.catalog_cache().read();
+        let note = catalog.visitor_note(event)?;
+        catalog.allows(Capability::Announce, Resource::Event(event)).then(|| note.to_owned())
     }
 
     /// Returns the seat map version that a performance uses.

@@ -67,13 +67,23 @@ pub enum ExtendedCommand {
         /// The secret of the draft's preview link.
         preview: PreviewKey,
     },
+    /// Creates events or updates one, and replaces their notes for visitors.
+    #[stored(since = 21, fields = 2)]
+    WithVisitorNotes {
+        /// The command that creates or updates the events. Other actions ignore the notes.
+        command: Box<Command>,
+        /// A note for each event, in the command's order. An empty one removes the note.
+        notes: Vec<String>,
+    },
 }
 
 impl ExtendedCommand {
     pub(crate) fn partition(&self) -> Partition {
         match self {
             Self::SetEventTerms { .. } | Self::CreatePlaceholderEvent { .. } => Partition::Venue(0),
-            Self::WithTerms { command, .. } => Catalog::partition(command),
+            Self::WithTerms { command, .. } | Self::WithVisitorNotes { command, .. } => {
+                Catalog::partition(command)
+            }
             Self::SaveCardProduct { venue, .. } | Self::ContinueVenueUpdate { venue } => {
                 Partition::Venue(venue.partition())
             }
@@ -82,13 +92,20 @@ impl ExtendedCommand {
 
     pub(crate) const fn is_idempotent(&self) -> bool {
         match self {
-            Self::SetEventTerms { .. } | Self::SaveCardProduct { .. } | Self::WithTerms { .. } => false,
+            Self::SetEventTerms { .. }
+            | Self::SaveCardProduct { .. }
+            | Self::WithTerms { .. }
+            | Self::WithVisitorNotes { .. } => false,
             Self::ContinueVenueUpdate { .. } | Self::CreatePlaceholderEvent { .. } => true,
         }
     }
 
     /// Below level 17, a performance gets the resolved terms as its own, unless it would lose a limit or a chosen list.
+    /// Below level 21, no event has a note to remove.
     pub(crate) fn fallback(&self) -> Option<Command> {
+        if let Self::WithVisitorNotes { command, notes } = self {
+            return notes.iter().all(String::is_empty).then(|| Command::clone(command));
+        }
         let Self::WithTerms { command, extension } = self else { return None };
         let choice = extension.inheritance.as_ref().map(|inheritance| inheritance.price_list);
         (extension.limits.is_empty() && !matches!(choice, Some(ListChoice::List(_))))

@@ -171,6 +171,11 @@ impl Catalog {
                     step.apply_with_terms(&command.action, extension)
                 })
             }
+            ExtendedCommand::WithVisitorNotes { command, notes } => {
+                self.run(entry, command.by, command.action.partition(), changes, &|step| {
+                    step.apply_with_visitor_notes(&command.action, notes)
+                })
+            }
             ExtendedCommand::SaveCardProduct { by, venue, id, product } => {
                 self.run(entry, *by, Some(venue.partition()), changes, &|step| {
                     step.save_card_product(*venue, *id, product)

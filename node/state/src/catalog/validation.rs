@@ -17,6 +17,8 @@ use crate::sanitize::{normalize_street_address, normalize_text, strip_invisible_
 pub const DESCRIPTION_CHARS_MAX: usize = 10_000;
 /// The maximum length of other text fields, in characters.
 pub const TEXT_CHARS_MAX: usize = 300;
+/// The maximum length of a note for visitors, in characters. It has to fit on a printed ticket.
+pub const VISITOR_NOTE_CHARS_MAX: usize = 300;
 /// The maximum length of a trailer URL, in characters.
 pub const TRAILER_CHARS_MAX: usize = 500;
 /// The maximum length of an external key, in characters.
@@ -95,6 +97,13 @@ impl FieldFaults {
         if text.chars().any(|letter| letter.is_control() && letter != '\n') {
             self.add(pointer, "must not contain control characters");
         }
+    }
+
+    /// Validates a note for visitors, and returns it without invisible characters and surrounding whitespace.
+    pub fn check_visitor_note(&mut self, note: &str) -> String {
+        let note = normalize_text(note);
+        self.check_text("/visitor_note", &note, VISITOR_NOTE_CHARS_MAX);
+        note
     }
 
     /// Validates an external key: the owner's own identifier for an entity, used by imports.

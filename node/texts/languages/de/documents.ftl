@@ -19,6 +19,7 @@ printed-name = Name
 printed-booking = Buchung
 printed-code = QR-Code des Tickets: { $place }
 printed-terms = Gut zu wissen
+visitor-note = Hinweis zum Besuch
 printed-admits = Dieses Ticket berechtigt eine Person zum einmaligen Eintritt. Zeigen Sie den Code auf Papier oder auf dem Handy. Nur der erste Scan gilt: Geben Sie ihn nicht weiter.
 printed-changes = Ändern sich Zeit oder Ort, schreiben wir an die Adresse Ihrer Buchung. Ihr Ticket bleibt gültig.
 printed-fold-hint = Falten Sie das Blatt zweimal, mit dem Code nach außen, und bringen Sie es mit.

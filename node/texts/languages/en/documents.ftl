@@ -22,6 +22,7 @@ printed-booking = Booking
 # $place: section, row and seat.
 printed-code = QR code of the ticket: { $place }
 printed-terms = Good to know
+visitor-note = Note for visitors
 printed-admits = This ticket admits one person, once. Show the code on paper or on a screen. Only the first scan is accepted, so do not share it.
 printed-changes = If the time or venue changes, we will e-mail the address on your booking. Your ticket stays valid.
 printed-fold-hint = Fold the page twice, with the code outside, and bring it along.

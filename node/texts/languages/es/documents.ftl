@@ -19,6 +19,7 @@ printed-name = Nombre
 printed-booking = Reserva
 printed-code = Código QR de la entrada: { $place }
 printed-terms = Conviene saber
+visitor-note = Nota para el público
 printed-admits = Esta entrada vale para una persona y una sola vez. Muestre el código en papel o en una pantalla: entra quien llegue primero con él, así que no lo comparta.
 printed-changes = Si cambian la hora o el lugar, escribimos a la dirección de su reserva. Su entrada sigue siendo válida.
 printed-fold-hint = Doble la hoja dos veces, con el código hacia fuera, y tráigala.

@@ -17,6 +17,7 @@ use marquee_state::catalog::images::IMAGES_MAX;
 use marquee_state::catalog::validation::{
     CONCESSIONS_MAX, DESCRIPTION_CHARS_MAX, DURATION_MINUTES_RANGE, KEY_CHARS_MAX, LIST_ITEMS_MAX, PRICE_MAX,
     PRICES_MAX, REFUND_PERCENT_MAX, REMINDER_HOURS_RANGE, TEXT_CHARS_MAX, TRAILER_CHARS_MAX,
+    VISITOR_NOTE_CHARS_MAX,
 };
 use marquee_state::catalog::{EventKind, VenueKind};
 use marquee_state::directory::KeyKind;
@@ -162,6 +163,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
                 "performers": names(), "genres": names(), "language": fact(), "subtitle_languages": names(),
                 "duration_min": number_range(DURATION_MINUTES_RANGE), "age_rating": fact(),
                 "reminder_hours": number_range(0..=*REMINDER_HOURS_RANGE.end()),
+                "visitor_note": optional_text(VISITOR_NOTE_CHARS_MAX),
                 "trailer": combine_constraints(length_range(0..=TRAILER_CHARS_MAX), matching_pattern(URL_PATTERN, "https://example.com/trailer")),
             }),
         ),

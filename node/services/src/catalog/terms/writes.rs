@@ -10,7 +10,7 @@ use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::catalog::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal};
 
 use super::{RecordExtension, ResolvedTerms, Resolver, TermsRequest};
-use crate::catalog::{CatalogWriter, WriteError};
+use crate::catalog::{ActionExtension, CatalogWriter, WriteError};
 
 impl CatalogWriter {
     /// Resolves terms with this node's catalog copy and settings.
@@ -31,7 +31,7 @@ impl CatalogWriter {
         action: Action,
         extension: RecordExtension,
     ) -> Result<Outcome, WriteError> {
-        self.execute(key, action, Some(Box::new(extension))).await
+        self.execute(key, action, Some(ActionExtension::Terms(Box::new(extension)))).await
     }
 
     /// Like [`write`](Self::write), with the quantities of the tiers and add-ons that the action's offer states.
@@ -46,7 +46,7 @@ impl CatalogWriter {
         limits: &QuantityLimits,
     ) -> Result<Outcome, WriteError> {
         let extension = self.derive_extension(&mut action, Some(limits))?;
-        self.execute(key, action, extension).await
+        self.execute(key, action, extension.map(ActionExtension::Terms)).await
     }
 
     /// Returns the extension for an action that changes a performance's limits or its price list. For a new list, the

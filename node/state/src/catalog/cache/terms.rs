@@ -1,9 +1,9 @@
-//! Price lists, inherited terms and the extensions of records. Only their organization may see them.
+//! Price lists, inherited terms and the extensions of records. Only their organization may see lists and terms.
 
 use std::sync::{Arc, LazyLock};
 
 use marquee_ledger::pricing::QuantityLimits;
-use marquee_ledger::{OrganizationId, PerformanceId, PriceListId};
+use marquee_ledger::{EventId, OrganizationId, PerformanceId, PriceListId};
 
 use super::CatalogIndex;
 use crate::catalog::entity::Performance;
@@ -30,6 +30,12 @@ impl CatalogIndex {
         layers.filter_map(
             |(scope, layer)| if let TermsScope::List(id) = scope { Some((*id, layer)) } else { None },
         )
+    }
+
+    /// Returns an event's note for visitors as the seller saved it.
+    #[must_use]
+    pub fn visitor_note(&self, id: EventId) -> Option<&str> {
+        self.extensions.get(&id.0)?.visitor_note.as_deref()
     }
 
     /// Returns a performance's extension, which is empty for an unknown performance.

@@ -30,6 +30,28 @@ impl ApplyContext<'_, '_> {
         Ok(Outcome::Updated { version })
     }
 
+    pub(super) fn apply_with_visitor_notes(
+        &mut self,
+        action: &Action,
+        notes: &[String],
+    ) -> Result<Outcome, ApplyError> {
+        let outcome = self.apply(action)?;
+        // No refusals past this point.
+        let events = if let Action::UpdateEvent { event, .. } = action {
+            vec![*event]
+        } else if let Outcome::Created(created) = &outcome {
+            created.iter().copied().filter_map(CreatedEntity::event).collect()
+        } else {
+            Vec::new()
+        };
+        for (id, note) in events.into_iter().zip(notes) {
+            let mut extension = self.tables.events.extension(id.0)?.unwrap_or_default();
+            extension.visitor_note = (!note.is_empty()).then(|| note.clone());
+            self.tables.events.put_extension(id.0, &extension)?;
+        }
+        Ok(outcome)
+    }
+
     pub(super) fn apply_with_terms(
         &mut self,
         action: &Action,

@@ -37,6 +37,10 @@ pub struct RecordExtension {
     #[stored(since = 20)]
     #[serde(default)]
     pub is_hidden: bool,
+    /// An event's note for visitors, which is never empty.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub visitor_note: Option<String>,
 }
 
 /// A performance's own input to the resolver.
@@ -60,6 +64,7 @@ impl RecordExtension {
             && self.inheritance.is_none()
             && self.card_product.is_none()
             && !self.is_hidden
+            && self.visitor_note.is_none()
             && self.limits.is_empty()
             && self.venue_update.is_none()
     }
