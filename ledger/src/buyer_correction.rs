@@ -35,6 +35,13 @@ impl Order {
         Ok(())
     }
 
+    /// Returns whether a change of this order's buyer covers `other`, an order of the same purchase. The orders of a
+    /// checkout change together, and the order of an exchange changes alone.
+    #[must_use]
+    pub fn changes_buyer_of(&self, other: &Self) -> bool {
+        other.id == self.id || (self.may_be_in_basket() && other.replacement().is_none())
+    }
+
     /// Returns whether `secret` is the order's secret, or was until the buyer changed.
     #[must_use]
     pub fn has_or_had_secret(&self, secret: Secret) -> bool {

@@ -35,6 +35,7 @@ use crate::pricing::QuantityLimits;
 use crate::promo_codes::CodeEdit;
 use crate::refusal::Refusal;
 use crate::sandbox::RemovalStep;
+use crate::staff_transfer::StaffTransfer;
 
 /// A command that the exhaustive [`Command`] lacks.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -79,6 +80,9 @@ pub enum ExtendedCommand {
     /// Changes some of an order's answers to the checkout questions. Idempotent.
     #[stored(since = 17)]
     CorrectAnswers(Box<AnswerCorrection>),
+    /// Starts or cancels the transfer of all listed tickets or none. The order's history names the acting account.
+    #[stored(since = 21)]
+    TransferTickets(Box<StaffTransfer>),
     /// Places an online order.
     #[stored(since = 20)]
     Order(Box<OrderPlacement>),
@@ -271,6 +275,7 @@ impl ExtendedCommand {
             Self::EditCode(edit) => Some(edit.partition),
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
+            Self::TransferTickets(transfer) => Some(transfer.order.partition()),
             Self::WithCampaign { command, .. } => command.partition(),
             Self::Order(placement) => Some(placement.seats.partition()),
             Self::JoinHolds { holds, .. } => holds.first().map(|(hold, _secret)| hold.partition()),
@@ -308,6 +313,7 @@ impl ExtendedCommand {
             | Self::RecoverBranchSales(_)
             | Self::ReportOpenCards { .. }
             | Self::CorrectAnswers(_)
+            | Self::TransferTickets(_)
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
@@ -353,6 +359,7 @@ impl ExtendedCommand {
             | Self::RecoverBranchSales(_)
             | Self::ReportOpenCards { .. }
             | Self::CorrectAnswers(_)
+            | Self::TransferTickets(_)
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)

@@ -125,6 +125,7 @@ pub mod sales_totals;
 pub mod sandbox;
 mod snapshot;
 pub mod sources;
+pub mod staff_transfer;
 pub mod stock;
 mod tables;
 pub mod terms;

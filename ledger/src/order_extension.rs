@@ -6,6 +6,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::commerce::PurchaseCancellation;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
 use crate::packages::PackageSale;
@@ -22,6 +23,14 @@ pub struct OrderExtension {
     pub package: Option<PackageSale>,
     /// The message that the buyer of gift cards or passes wrote for their recipient.
     pub card_message: String,
+    /// On a purchase's first order, the latest cancellation of all its remaining dates.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub cancellation: Option<PurchaseCancellation>,
+    /// On a set's first order, whether staff ended the subscription. Its past tickets then earn no renewal.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub is_subscription_ended: bool,
 }
 
 impl OrderExtension {
@@ -32,7 +41,7 @@ impl OrderExtension {
     /// Removes personal data. `clear` empties a text that mentions an erased person. If its second argument is `true`,
     /// the text describes the buyer, and is also emptied whenever the buyer is erased.
     pub(crate) fn erase(&mut self, clear: impl Fn(&mut String, bool) -> bool) {
-        let Self { taken_by, package: _, card_message } = self;
+        let Self { taken_by, package: _, card_message, cancellation: _, is_subscription_ended: _ } = self;
         clear(card_message, true);
         if let Some(name) = taken_by {
             clear(name, false);
@@ -41,15 +50,15 @@ impl OrderExtension {
 
     /// Returns the fields that the new order of an exchange inherits.
     pub(crate) fn for_exchange(self) -> Self {
-        let Self { taken_by, package, card_message: _ } = self;
-        Self { taken_by, package, card_message: String::new() }
+        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended: _ } = self;
+        Self { taken_by, package, ..Self::default() }
     }
 
     /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
     /// include the buyer's personal data.
     pub(crate) fn for_adoption(self) -> Self {
-        let Self { taken_by, package, card_message: _ } = self;
-        Self { taken_by, package, card_message: String::new() }
+        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended } = self;
+        Self { taken_by, package, is_subscription_ended, ..Self::default() }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Changing an order's buyer, because someone else will attend or the e-mail address was mistyped.
+//! Correcting an order's buyer, for example because the e-mail address was mistyped.
 //!
 //! The tickets may have been e-mailed to a stranger, so the change replaces the order's secret and the ticket
 //! codes. The orders of a basket share one link, so they change together.
@@ -31,7 +31,8 @@ impl LedgerEntry<'_> {
         if self.has_after_sales_rules() && order.former_secrets().count() >= MAX_BUYER_CHANGES {
             return Err(Refusal::HistoryFull.into());
         }
-        let mut orders = self.basket_members(&order)?;
+        let mut orders = self.other_orders(&order)?;
+        orders.retain(|other| order.changes_buyer_of(other));
         orders.push(order);
         // A buyer can neither free their own limit this way, nor exceed that of another person.
         let is_limited = self.counts_people() && change.by.is_none();
@@ -42,7 +43,7 @@ impl LedgerEntry<'_> {
         }
         // All checks passed; no rejection past this point.
         let in_packages: Vec<_> =
-            orders.iter().filter(|order| order.is_package()).map(|order| order.id).collect();
+            orders.iter().filter(|order| order.kind().is_in_package()).map(|order| order.id).collect();
         for order in orders {
             self.replace_buyer(order, change, is_limited)?;
         }

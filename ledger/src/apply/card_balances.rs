@@ -116,7 +116,7 @@ impl LedgerEntry<'_> {
 
     /// Rejects taking back sold cards whose value is spent or reserved.
     pub(super) fn check_cards_unspent(&self, order: &Order, tickets: &[usize]) -> Result<(), ApplyError> {
-        if !order.is_card_sale() {
+        if order.kind().is_admission() {
             return Ok(());
         }
         for line in self.order_account(order)?.lines {
@@ -133,7 +133,8 @@ impl LedgerEntry<'_> {
 
     /// Rejects a refund by staff that takes a part of a sold card, or one that is spent.
     pub(super) fn check_card_refund(&self, order: &Order, plan: &Plan) -> Result<(), ApplyError> {
-        let Some(account) = plan.state.purchase.account(order.id).filter(|_account| order.is_card_sale())
+        let Some(account) =
+            plan.state.purchase.account(order.id).filter(|_account| !order.kind().is_admission())
         else {
             return Ok(());
         };
@@ -218,14 +219,14 @@ impl LedgerEntry<'_> {
     }
 
     /// Derives new codes for an online order's cards from its new secret, because a stranger may have received the old ones.
-    /// Staff may be handing the order to another person, so its credit then keeps its code, which the order no longer shows.
+    /// If staff change the buyer, credit and cards that are in use keep their codes, which the order no longer shows.
     pub(super) fn rotate_card_codes(&mut self, order: &Order, by: Initiator) -> Result<(), FatalError> {
         let Some(purchase) = read_purchase(&*self.tables.offices, order)? else { return Ok(()) };
         let funded =
             purchase.card_totals().into_keys().filter(|key| key.0 == CardEvent::Issued && key.2 == order.id);
         for (_event, id, _order) in funded {
             let Some(card) = self.load_card(id)?.filter(|card| !card.is_replaced) else { continue };
-            if card.origin == CardOrigin::Credit && by != Initiator::Buyer {
+            if by != Initiator::Buyer && self.card_rows().stays_with_holder(&card, self.level)? {
                 self.save_card(&Card { is_replaced: true, ..card })?;
             } else if !order.is_paid_at_counter() {
                 let cause = CardCause { order: Some(order.id), by, reason: "" };

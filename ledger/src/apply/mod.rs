@@ -106,6 +106,7 @@ mod pricing;
 mod promo_codes;
 mod purchase_import;
 mod refunds;
+mod remaining_dates;
 mod rollbacks;
 mod sales;
 mod sales_totals;
@@ -642,6 +643,7 @@ impl LedgerEntry<'_> {
             ExtendedCommand::TradeAtTill(request) => self.trade_at_till(request),
             ExtendedCommand::SettleAtTill(settlement) => self.settle_at_till(settlement).map(from_base),
             ExtendedCommand::CorrectAnswers(correction) => self.correct_answers(correction),
+            ExtendedCommand::TransferTickets(transfer) => self.transfer_for_holder(transfer).map(from_base),
             ExtendedCommand::Invoice(request) => self.request_invoice(request),
             ExtendedCommand::Recovery(command) => self.apply_recovery(command).map(from_base),
             ExtendedCommand::AdoptPurchase { venue, orders, record, rows } => {

@@ -63,9 +63,12 @@ impl LedgerEntry<'_> {
         self.import_returned_uses(order, rows)?;
         self.adopt_cards(order, &rows.cards)?;
         self.import_answer_changes(order, &rows.answer_changes)?;
-        if self.load_extension(order.id)?.is_empty() {
-            self.save_extension(order.id, &rows.extension)?;
+        let mut extension = self.load_extension(order.id)?;
+        if extension.is_empty() {
+            extension.clone_from(&rows.extension);
         }
+        extension.is_subscription_ended |= rows.extension.is_subscription_ended;
+        self.save_extension(order.id, &extension)?;
         if let Some(campaign) = &rows.campaign {
             self.record_campaign(order, campaign)?;
             self.update_campaign_sales(order)?;

@@ -63,6 +63,9 @@ impl LedgerEntry<'_> {
                 self.save_order(&mut order)?;
                 Ok(Outcome::Refunding { refund, amount: Money { amount, currency: order.currency } })
             }
+            RefundCommand::Remaining { order, reason, by } => {
+                self.cancel_remaining_dates(*order, &Cause::account(reason, *by, Actor::System))
+            }
         }
     }
 

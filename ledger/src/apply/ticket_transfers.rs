@@ -6,6 +6,7 @@
 use super::erased_tables::Erased;
 use super::history::Cause;
 use super::orders::check_buyer;
+use super::refunds::resolve_ticket_indices;
 use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{OutboxTask, SellerEvent, TicketNotice};
 use crate::command::{Outcome, Secret};
@@ -14,22 +15,29 @@ use crate::ids::TicketId;
 use crate::order::{Buyer, Order, OrderStatus, TicketStatus, TicketTransfer};
 use crate::refusal::Refusal;
 use crate::rules::{Action, Party};
+use crate::staff_transfer::StaffTransfer;
 
 impl LedgerEntry<'_> {
     pub(super) fn transfer_ticket(&mut self, id: TicketId, to: &Buyer) -> CommandResult {
-        let (mut order, index) = self.load_valid_ticket(id)?;
-        check_buyer(to)?;
-        self.check_rules(&order, Action::Transfer, Party::Holder, &[index])?;
-        self.check_history_length(&order, MAX_REMARKS_FOR_TRANSFERS)?;
-        // All checks passed; no rejection past this point.
-        self.add_holder_remark(&mut order, index, OrderAction::TransferOffered);
-        if order.tickets[index].offered.replace(to.clone()).is_some() {
-            self.note_erased(Erased::TicketHolder);
+        let (order, index) = self.load_valid_ticket(id)?;
+        let actor = holder_of(&order, index);
+        self.offer_tickets(order, &[index], to, Party::Holder, actor)
+    }
+
+    pub(super) fn transfer_for_holder(&mut self, transfer: &StaffTransfer) -> CommandResult {
+        let order = self.load_order(transfer.order)?;
+        if order.status != OrderStatus::Booked {
+            return Err(Refusal::NotBooked.into());
         }
-        if !to.language.is_empty() {
-            self.notify_holder(order.id, index, TicketNotice::Offered)?;
+        if transfer.tickets.is_empty() {
+            return Err(Refusal::EmptySelection.into());
         }
-        self.reissue_ticket_code(order, index)
+        let tickets = resolve_ticket_indices(&order, &transfer.tickets)?;
+        let actor = Actor::Account(transfer.by);
+        match &transfer.to {
+            Some(to) => self.offer_tickets(order, &tickets, to, Party::Seller, actor),
+            None => self.withdraw_offers(order, &tickets, actor),
+        }
     }
 
     pub(super) fn accept_ticket(
@@ -74,20 +82,49 @@ impl LedgerEntry<'_> {
         ticket.offered = None;
         ticket.gift = gift;
         self.note_erased(Erased::TicketHolder);
-        self.add_holder_remark(&mut order, index, OrderAction::TransferAccepted);
-        self.reissue_ticket_code(order, index)
+        let actor = holder_of(&order, index);
+        self.record_transfer_step(order, &[index], OrderAction::TransferAccepted, actor)
     }
 
     pub(super) fn cancel_ticket_transfer(&mut self, id: TicketId) -> CommandResult {
-        let (mut order, index) = self.load_valid_ticket(id)?;
-        if order.tickets[index].offered.is_none() {
+        let (order, index) = self.load_valid_ticket(id)?;
+        let actor = holder_of(&order, index);
+        self.withdraw_offers(order, &[index], actor)
+    }
+
+    fn offer_tickets(
+        &mut self,
+        mut order: Order,
+        tickets: &[usize],
+        to: &Buyer,
+        party: Party,
+        actor: Actor,
+    ) -> CommandResult {
+        check_buyer(to)?;
+        self.check_rules(&order, Action::Transfer, party, tickets)?;
+        self.check_history_length(&order, MAX_REMARKS_FOR_TRANSFERS)?;
+        // All checks passed; no rejection past this point.
+        for index in tickets {
+            if order.tickets[*index].offered.replace(to.clone()).is_some() {
+                self.note_erased(Erased::TicketHolder);
+            }
+            if !to.language.is_empty() {
+                self.notify_holder(order.id, *index, TicketNotice::Offered)?;
+            }
+        }
+        self.record_transfer_step(order, tickets, OrderAction::TransferOffered, actor)
+    }
+
+    fn withdraw_offers(&mut self, mut order: Order, tickets: &[usize], actor: Actor) -> CommandResult {
+        if tickets.iter().any(|index| order.tickets[*index].offered.is_none()) {
             return Err(Refusal::NotOffered.into());
         }
         // All checks passed; no rejection past this point.
-        order.tickets[index].offered = None;
+        for index in tickets {
+            order.tickets[*index].offered = None;
+        }
         self.note_erased(Erased::TicketHolder);
-        self.add_holder_remark(&mut order, index, OrderAction::TransferWithdrawn);
-        self.reissue_ticket_code(order, index)
+        self.record_transfer_step(order, tickets, OrderAction::TransferWithdrawn, actor)
     }
 
     /// Returns the order and index of a valid ticket.
@@ -105,19 +142,30 @@ impl LedgerEntry<'_> {
         }
     }
 
-    /// Records an action by the ticket's current holder.
-    fn add_holder_remark(&self, order: &mut Order, index: usize, action: fn(u8) -> OrderAction) {
-        let actor = if order.tickets[index].gift.is_some() { Actor::Holder } else { Actor::Buyer };
-        // The cast is safe: an order has at most 200 tickets.
-        self.add_remark(order, action(index as u8), &Cause::by(actor));
-    }
-
-    fn reissue_ticket_code(&mut self, mut order: Order, index: usize) -> CommandResult {
+    /// Adds the step to the order's history, replaces the tickets' codes and saves the order. The outcome has the last
+    /// ticket's serial.
+    fn record_transfer_step(
+        &mut self,
+        mut order: Order,
+        tickets: &[usize],
+        action: fn(u8) -> OrderAction,
+        actor: Actor,
+    ) -> CommandResult {
         let epoch = self.rollback_epoch(order.id.partition());
-        let ticket = &mut order.tickets[index];
-        ticket.replace_code(epoch);
-        let serial = ticket.serial;
+        let cause = Cause::by(actor);
+        let mut serial = 0;
+        for index in tickets {
+            // The cast is safe: an order has at most 200 tickets.
+            self.add_remark(&mut order, action(*index as u8), &cause);
+            order.tickets[*index].replace_code(epoch);
+            serial = order.tickets[*index].serial;
+        }
         self.save_order(&mut order)?;
         Ok(Outcome::Transferred { serial })
     }
+}
+
+/// Returns the ticket's current holder as an actor.
+fn holder_of(order: &Order, index: usize) -> Actor {
+    if order.tickets[index].gift.is_some() { Actor::Holder } else { Actor::Buyer }
 }

@@ -66,7 +66,8 @@ pub struct Card {
     pub expires_at_ms: Option<u64>,
     /// Whether staff have blocked the card.
     pub is_blocked: bool,
-    /// Whether the order's buyer may no longer see the code, because staff replaced it or the buyer of a credit's order.
+    /// Whether the order's buyer may no longer see the code, because staff replaced it, or changed the buyer of credit
+    /// or of a card that was spent from.
     pub is_replaced: bool,
     pub(crate) credential: CardCredential,
     /// Generates the current code, unless that was imported or preprinted.

@@ -1,12 +1,13 @@
 //! Finding cards, and deriving their status. No lookup scans a venue's cards.
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{Card, CardCredential, CardEntry, CardEvent, CardOrigin, CardRefusal, CardState, CardStatus};
 use crate::commerce::read_purchase;
 use crate::error::FatalError;
 use crate::ids::{CardId, OfficeId, OrderId, TicketId};
+use crate::levels;
 use crate::office::rows::{OfficeRows, UnconfirmedSale};
 use crate::order::{Order, OrderStatus, TicketStatus};
 use crate::read::Reader;
@@ -49,6 +50,21 @@ impl<R: OfficeRows> CardRows<'_, R> {
             Some(state) if !is_online || state.card.credential.accepts_online(entered) => Ok(state),
             Some(_) | None => Err(CardRefusal::Unknown),
         })
+    }
+
+    /// See [`Reader::card_stays_with_holder`].
+    pub(crate) fn stays_with_holder(&self, card: &Card, level: Level) -> Result<bool, FatalError> {
+        if card.origin == CardOrigin::Credit || level < levels::WHOLE_PURCHASES {
+            return Ok(card.origin == CardOrigin::Credit);
+        }
+        let office = OfficeId::for_venue(card.id.partition()).0;
+        for number in 0..card.entries {
+            let entry: Option<CardEntry> = self.rows.one(office, history_key(card.id, number))?;
+            if entry.is_some_and(|entry| entry.event == CardEvent::Spent) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn state(&self, mut card: Card) -> Result<CardState, FatalError> {
@@ -135,6 +151,12 @@ impl Reader<'_> {
         let office = OfficeId::for_venue(card.id.partition()).0;
         let read = |number| self.read_office_record(office, history_key(card.id, number)).transpose();
         (0..card.entries).rev().take(limit).filter_map(read).collect()
+    }
+
+    /// Returns whether a card keeps its code, hidden from the new buyer, if staff change its order's e-mail address.
+    /// Credit does, and from feature level 21 on so does a card that has ever paid for an order.
+    pub fn card_stays_with_holder(&self, card: &Card, level: Level) -> Result<bool, FatalError> {
+        self.card_rows(0)?.map_or(Ok(false), |cards| cards.stays_with_holder(card, level))
     }
 
     /// Returns the cards that the purchase of `order` sold or issued as credit, oldest first.

@@ -48,6 +48,17 @@ pub enum RefundCommand {
         /// The account that grants the refund.
         by: Option<AccountId>,
     },
+    /// Cancels and fully refunds a purchase's unused tickets for all performances that have not started, and ends the
+    /// subscriptions that they belong to. Sold gift cards and passes stay valid.
+    #[stored(since = 21, fields = 3)]
+    Remaining {
+        /// Any order of the purchase.
+        order: OrderId,
+        /// Free text that the buyer sees.
+        reason: String,
+        /// The account that grants the refund.
+        by: Option<AccountId>,
+    },
 }
 
 impl RefundCommand {
@@ -56,7 +67,7 @@ impl RefundCommand {
     pub const fn order(&self) -> OrderId {
         match self {
             Self::Cancel { cancellation, .. } => cancellation.order,
-            Self::Reduce { order, .. } | Self::Lines { order, .. } => *order,
+            Self::Reduce { order, .. } | Self::Lines { order, .. } | Self::Remaining { order, .. } => *order,
         }
     }
 }

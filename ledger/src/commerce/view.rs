@@ -263,7 +263,7 @@ impl RefundPreview {
         Self { quote, payouts, retained: Vec::new(), withheld_discount: 0, cards: Vec::new() }
     }
 
-    fn from_plan(plan: &Plan, withheld_discount: i64) -> Self {
+    pub(super) fn from_plan(plan: &Plan, withheld_discount: i64) -> Self {
         let (mut payouts, mut retained) = (Vec::new(), Vec::new());
         for refund in &plan.refunds {
             add_to(&mut payouts, refund.payout, refund.amount);

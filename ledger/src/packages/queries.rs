@@ -9,7 +9,7 @@ use serde::Deserialize;
 use super::{Package, PackageDate, PackageHold, PackageKind, Renewal, SeriesTicket};
 use crate::command::PricedSeat;
 use crate::error::FatalError;
-use crate::ids::{HoldId, PackageId, PerformanceId, RenewalId};
+use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::Order;
 use crate::pricing::{Basket, SaleKind};
@@ -94,6 +94,18 @@ impl Reader<'_> {
         let first = after.map_or(0, |id| id.0.saturating_add(1));
         let rows = self.with_office_table(|rows| rows.some::<Renewal>(package.0, first, limit))?;
         Ok(rows.into_iter().map(|(_id, renewal)| renewal).collect())
+    }
+
+    /// Returns the renewals that later series have for the subscription of an order, each with its series.
+    pub fn next_renewals(&self, order: OrderId) -> Result<Vec<(Package, Renewal)>, FatalError> {
+        let mut renewals = Vec::new();
+        let Some(first) = self.order_extension(order)?.package.and_then(|sale| sale.first_order()) else {
+            return Ok(renewals);
+        };
+        for package in self.packages(order.partition())? {
+            renewals.extend(self.renewal(package.id, RenewalId(first.0))?.map(|renewal| (package, renewal)));
+        }
+        Ok(renewals)
     }
 
     /// See [`PackageSale::barcode`](super::PackageSale::barcode).

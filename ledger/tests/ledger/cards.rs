@@ -325,6 +325,31 @@ fn a_corrected_email_address_voids_the_code_that_a_stranger_received() {
 }
 
 #[test]
+fn a_card_that_was_spent_from_stays_with_its_holder_when_staff_change_the_buyer() {
+    for (level, is_spent) in
+        [(levels::CARDS, true), (levels::WHOLE_PURCHASES, false), (levels::WHOLE_PURCHASES, true)]
+    {
+        let mut shop = Shop::new();
+        shop.0.level = level;
+        let hold = shop.hold_card(5_000);
+        let order = shop.order_holds(&[hold], &[]).unwrap();
+        shop.capture(order, 5_000);
+        let card = shop.funded_by(order)[0];
+        let given = shop.credential(card);
+        if is_spent {
+            shop.buy(&[0], &[card]).unwrap();
+        }
+        let buyer = fixture::guest_buyer("bob");
+        let change =
+            BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by: Some(AccountId(5)) };
+        shop.apply(Command::ChangeBuyer(change)).unwrap();
+        let stays = is_spent && level == levels::WHOLE_PURCHASES;
+        assert_eq!(shop.find(&given, true).is_ok(), stays);
+        assert_eq!(shop.card(card).card.code_for_buyer().is_none(), stays);
+    }
+}
+
+#[test]
 fn a_canceled_performance_extends_a_pass_but_its_holder_cannot_revive_it() {
     let mut shop = Shop::new();
     let passes = [1_000, 2_000].map(|valid_ms: u64| {

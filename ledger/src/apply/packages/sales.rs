@@ -83,6 +83,18 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
+    /// Ends the subscription that an order belongs to, if any, and returns whether it is to a series. Its renewals follow
+    /// when the command ends.
+    pub(in crate::apply) fn end_subscription(&mut self, order: OrderId) -> Result<bool, FatalError> {
+        let Some(sale) = self.load_extension(order)?.package else { return Ok(false) };
+        let Some(first) = sale.first_order() else { return Ok(false) };
+        let mut extension = self.load_extension(first)?;
+        extension.is_subscription_ended = true;
+        self.save_extension(first, &extension)?;
+        self.package_changes.orders.insert(first);
+        Ok(sale.is_series)
+    }
+
     /// Updates the index and the renewals of a set after one of its orders has changed.
     pub(super) fn update_subscription(&mut self, changed: OrderId) -> Result<(), FatalError> {
         let Some(sale) = self.load_extension(changed)?.package else {
@@ -115,14 +127,18 @@ impl LedgerEntry<'_> {
             renewal.status = RenewalStatus::Renewed(first);
         } else if renewal.status == RenewalStatus::Renewed(first) {
             // A void after a declined card at the till must not cost the subscriber their seats.
-            let is_open = package.accepts_renewals(self.at.now_ms);
+            let is_open = package.accepts_renewals(self.at.now_ms) && !self.is_subscription_ended(&sale)?;
             renewal.status = if is_open { RenewalStatus::Open } else { RenewalStatus::Released };
         }
         self.save_renewal(&renewal)
     }
 
-    /// Returns the set's last order that has a valid ticket, or one whose replacement is valid.
+    /// Returns the set's last order that has a valid ticket, or one whose replacement is valid. A subscription that staff
+    /// ended has none.
     pub(super) fn latest_active_order(&self, sale: &PackageSale) -> Result<Option<Order>, FatalError> {
+        if self.is_subscription_ended(sale)? {
+            return Ok(None);
+        }
         for (_performance, id) in sale.orders.iter().rev() {
             if let Some(order) = tables::read_order(&*self.tables.orders, *id)?
                 && !self.active_tickets(&order)?.is_empty()
@@ -143,6 +159,11 @@ impl LedgerEntry<'_> {
             }
         }
         Ok(active)
+    }
+
+    fn is_subscription_ended(&self, sale: &PackageSale) -> Result<bool, FatalError> {
+        let Some(first) = sale.first_order() else { return Ok(false) };
+        Ok(self.load_extension(first)?.is_subscription_ended)
     }
 
     /// Selects seats that are free at `date` and all `others`. The usual selection runs on a copy of the inventory that

@@ -8,12 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_ledger::basket::PlacedBasket;
 use marquee_ledger::command::OrderRequest;
 use marquee_ledger::packages::{PackageAction, PackageRefusal, Renewal, RenewalStatus};
-use marquee_ledger::{Command, HoldId, OrderId, Refusal};
+use marquee_ledger::{Command, ExtendedCommand, HoldId, OrderId, Refusal};
 
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::{MINUTE_MS, Shop, basket, seat_request};
 use crate::fixture;
+use crate::packages::remaining_dates::remaining;
 use crate::packages::{CHOICE, DEADLINE_MS, NEXT, SERIES, SHARES, renewal_request, request};
 
 const STEPS: usize = 60;
@@ -32,6 +33,7 @@ const ACTIONS: &[(usize, Action)] = &[
     (2, Model::decline),
     (2, Model::expire),
     (2, Model::cancel_ticket),
+    (2, Model::refund_remaining),
     (2, Model::change_seat),
     (1, Model::cancel_performance),
     (2, Model::release),
@@ -78,6 +80,8 @@ struct Subscriber {
     seat: u32,
     kept_dates: Vec<usize>,
     status: RenewalStatus,
+    /// Whether the renewal was deleted because its subscription ended.
+    is_withdrawn: bool,
 }
 
 #[test]
@@ -93,6 +97,8 @@ fn random_sequences_sell_only_complete_sets_and_keep_subscribers_seats() {
         "ShareRefunded",
         "OrderedWithoutCanceledDate",
         "CanceledByBuyer",
+        "RenewalWithdrawn",
+        "RenewedSetEnded",
         "Exchanged",
         "MovedWithRenewals",
     ];
@@ -201,7 +207,13 @@ impl Model {
             self.remaining(3).into_iter().partition(|date| self.is_free(*date, seat));
         assert_eq!(link.conflicts.len(), taken.len());
         self.reached.extend(link.has_conflicts().then_some("Conflict"));
-        self.subscribers.push(Subscriber { link, seat, kept_dates, status: RenewalStatus::Open });
+        self.subscribers.push(Subscriber {
+            link,
+            seat,
+            kept_dates,
+            status: RenewalStatus::Open,
+            is_withdrawn: false,
+        });
     }
 
     fn hold_renewal(&mut self) -> Option<()> {
@@ -302,6 +314,28 @@ impl Model {
         self.reach("CanceledByBuyer")
     }
 
+    /// Ending a subscription withdraws its open renewal, and does not reopen the renewal that it completed.
+    fn refund_remaining(&mut self) -> Option<()> {
+        let index = self.pick(|set| set.is_paid && set.has_seats())?;
+        let set = &mut self.sets[index];
+        let first = set.placed.as_ref()?.first_order;
+        let order = self.rng.choice(&set.lines)?.order?;
+        self.shop.apply_extended(&ExtendedCommand::Refund(Box::new(remaining(order)))).unwrap();
+        set.refunded += set.lines.iter().filter(|line| line.has_seat).map(|line| line.share).sum::<i64>();
+        set.set_seats(false);
+        for known in &mut self.subscribers {
+            if known.status == RenewalStatus::Renewed(first) {
+                known.status = RenewalStatus::Released;
+                self.reached.insert("RenewedSetEnded");
+            } else if known.status == RenewalStatus::Open && known.link.previous_order == Some(first) {
+                known.status = RenewalStatus::Released;
+                known.is_withdrawn = true;
+                self.reached.insert("RenewalWithdrawn");
+            }
+        }
+        Some(())
+    }
+
     fn change_seat(&mut self) -> Option<()> {
         let index = self.pick(|set| set.is_paid && set.has_seats())?;
         let line = self.rng.usize(..self.sets[index].lines.len());
@@ -332,7 +366,10 @@ impl Model {
     fn release(&mut self) -> Option<()> {
         let subscriber = self.rng.choice(self.subscribers.iter_mut())?;
         let released = self.shop.change_package(NEXT, PackageAction::Release(subscriber.link.id));
-        assert_eq!(released.is_err(), matches!(subscriber.status, RenewalStatus::Renewed(_)));
+        assert_eq!(
+            released.is_err(),
+            subscriber.is_withdrawn || matches!(subscriber.status, RenewalStatus::Renewed(_))
+        );
         released.ok()?;
         subscriber.status = RenewalStatus::Released;
         Some(())
@@ -367,10 +404,8 @@ impl Model {
         }
         let statuses: BTreeMap<_, _> =
             self.shop.renewals().iter().map(|renewal| (renewal.id, renewal.status)).collect();
-        assert_eq!(
-            statuses,
-            self.subscribers.iter().map(|known| (known.link.id, known.status)).collect::<BTreeMap<_, _>>()
-        );
+        let expected = self.subscribers.iter().filter(|known| !known.is_withdrawn);
+        assert_eq!(statuses, expected.map(|known| (known.link.id, known.status)).collect::<BTreeMap<_, _>>());
     }
 
     /// Predicts a letter of `Shop::seat_letters`.

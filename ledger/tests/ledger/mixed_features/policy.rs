@@ -150,6 +150,9 @@ impl Intent {
                 RefundCommand::Lines { order, ref lines, amount, .. } => {
                     Self::RefundsLine(order, lines[0].into(), amount)
                 }
+                RefundCommand::Remaining { .. } => {
+                    panic!("only the model of baskets cancels whole purchases")
+                }
                 _ => panic!("the model lacks {command:?}"),
             }
         } else if matches!(command, ExtendedCommand::Recovery(_)) {

@@ -22,7 +22,7 @@ impl Basket {
     }
 
     /// Ends a line and refills the gift cards that paid for it. Returns the rest of its refund.
-    fn refund_line(&mut self, position: usize) -> i64 {
+    pub(super) fn refund_line(&mut self, position: usize) -> i64 {
         let mut money = self.end_line(position);
         if !self.lines[position].is_card() {
             for (_card, part) in self.parts.iter_mut().rev() {

@@ -7,6 +7,7 @@
 mod after_sales;
 mod checkout;
 mod model;
+mod remaining_dates;
 
 use std::collections::BTreeSet;
 
@@ -33,6 +34,7 @@ const ACTIONS: &[(usize, Action)] = &[
     (3, Model::issue_card),
     (1, Model::toggle_block),
     (12, Model::cancel_line),
+    (3, Model::refund_remaining),
     (4, Model::change_seat),
     (1, Model::cancel_performance),
     (2, Model::dispute),
@@ -62,6 +64,8 @@ fn random_sequences_book_each_basket_completely_and_refund_each_part_to_its_sour
         "VisitMoved",
         "SplitRefund",
         "Credit",
+        "RemainingAsCredit",
+        "RemainingBesideCard",
         "Exchanged",
         "Disputed",
         "SpentCardChargedBack",
