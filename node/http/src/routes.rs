@@ -504,6 +504,7 @@ routes! {
     GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.view") => BOOKING;
     PATCH  "/v1/bookings/{id}"                                    Id       SignedIn(EditOrders)        Usual Small Api  1 Never  NoStore Change("bookings.update") => BOOKING_PATCH;
     POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.cancellation.create") needs Refund => BOOKING_CANCELLATION;
+    POST   "/v1/bookings/{id}/purchase-cancellation"              Id       SignedIn(Refund)            Usual Small Api  1 Never  NoStore Change("bookings.purchase-cancellation.create") needs Refund => BOOKING_PURCHASE_CANCELLATION;
     POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.exchanges.create") needs ServeBuyers => BOOKING_EXCHANGES;
     POST   "/v1/bookings/{id}/erasure"                            Id       Holder                      Usual Small Api  1 Never  NoStore Change("bookings.erasure.create") => BOOKING_ERASURE;
     GET    "/v1/bookings/{id}/tickets.pdf"                        Id       Holder(EditOrders)          Usual Small Api  4 Never  NoStore Read("bookings.tickets.view") => BOOKING_TICKETS;
@@ -583,6 +584,8 @@ routes! {
     POST   "/support/orders/{id}/settlement"                      Id       Support                     Usual Small Page 1 Never  NoStore Change("bookings.settlement.submit") => SUPPORT_ORDER_SETTLEMENT_POST;
     GET    "/support/orders/{id}/buyer"                           Id       Support                     Usual Small Page 1 Never  NoStore Read("bookings.buyer.view") => SUPPORT_ORDER_BUYER;
     POST   "/support/orders/{id}/buyer"                           Id       Support                     Usual Small Page 1 Never  NoStore Change("bookings.buyer.submit") => SUPPORT_ORDER_BUYER_POST;
+    GET    "/support/orders/{id}/transfer"                        Id       Support                     Usual Small Page 1 Never  NoStore Read("bookings.transfer.view") => SUPPORT_ORDER_TRANSFER;
+    POST   "/support/orders/{id}/transfer"                        Id       Support                     Usual Small Page 1 Never  NoStore Change("bookings.transfer.submit") => SUPPORT_ORDER_TRANSFER_POST;
     GET    "/support/orders/{id}/answers"                         Id       Support                     Usual Small Page 1 Never  NoStore Read("bookings.answers.view") => SUPPORT_ORDER_ANSWERS;
     POST   "/support/orders/{id}/answers"                         Id       Support                     Usual Small Page 1 Never  NoStore Change("bookings.answers.submit") => SUPPORT_ORDER_ANSWERS_POST;
 
@@ -735,6 +738,8 @@ routes! {
     POST   "/invitations/{token}"                                 FullNode SignedIn                    Usual Small Page 1 Never  NoStore Change("invitations.update") => PAGE_INVITATION_POST;
     GET    "/organizer/orders/{id}/buyer"                         Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.buyer.view") => ORGANIZER_ORDER_BUYER;
     POST   "/organizer/orders/{id}/buyer"                         Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.buyer.submit") => ORGANIZER_ORDER_BUYER_POST;
+    GET    "/organizer/orders/{id}/transfer"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.transfer.view") => ORGANIZER_ORDER_TRANSFER;
+    POST   "/organizer/orders/{id}/transfer"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.transfer.submit") => ORGANIZER_ORDER_TRANSFER_POST;
     GET    "/organizer/orders/{id}/answers"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.answers.view") => ORGANIZER_ORDER_ANSWERS;
     POST   "/organizer/orders/{id}/answers"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.answers.submit") => ORGANIZER_ORDER_ANSWERS_POST;
     // Changing several performances at once.

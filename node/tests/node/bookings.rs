@@ -278,8 +278,6 @@ async fn transferred_ticket_gets_a_new_code() {
     let token = [("x-order-token", order["token"].as_str().unwrap())];
     let to = json!({"email": "grace@example.com", "name": "Grace"});
     show.post(&path, &[], &to).await.assert_problem(404, "unknown-ticket");
-    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
-    show.post(&path, &[("authorization", &organizer)], &to).await.assert_problem(403, "forbidden");
     show.post(&path, &token, &json!({"email": "grace", "name": "G"})).await.assert_problem(422, "invalid");
     let offered = show.post(&path, &token, &to).await.json();
     assert_eq!((&offered["code"], &offered["holder"]), (&NO_BODY, &NO_BODY));
@@ -287,6 +285,8 @@ async fn transferred_ticket_gets_a_new_code() {
     let acceptance = format!("{}/acceptance", ticket_path(&order, 1));
     let passed_on = show.post(&acceptance, &[], &wish).await.json();
     assert_eq!(passed_on["holder"], to);
+    let organizer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    show.post(&path, &[("authorization", &organizer)], &to).await.assert_problem(403, "forbidden");
     let verify = |code: &Value| {
         let now_ms = show.house.app.now_ms();
         show.house.app.selling.ticket_keys().verify(code.as_str().unwrap(), now_ms).unwrap()

@@ -3,7 +3,11 @@
 use http_body_util::Full;
 use jiff::{SignedDuration, Timestamp};
 use marquee_ledger::OrganizationId;
+use marquee_ledger::change::OrderNotice;
 use marquee_node::accounts::Role;
+use marquee_services::messaging::email_delivery::emails_for_order;
+use marquee_services::office::read_ledger;
+use marquee_state::messages::MessageSubject;
 use serde_json::{Value, json};
 
 use crate::baskets::add_play;
@@ -11,7 +15,7 @@ use crate::card_sales;
 use crate::checkout_page::assert_shows;
 use crate::email_verification::confirm_email;
 use crate::host_fixture::give_host;
-use crate::organizer::organizer_browser;
+use crate::organizer::{organizer_browser, signed_in_browser};
 use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::test_node::{TestResponse, build_request};
@@ -139,6 +143,62 @@ async fn a_series_sells_before_single_tickets_with_one_code_per_seat() {
 
     wait_for_email(&catcher, "ada@example.com", "Your season ticket: Fridays").await;
     assert_eq!(catcher.messages()[0].html.matches("src=\"data:image/png;base64,").count(), 2);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn staff_transfer_one_date_and_refund_the_remaining_ones_with_one_email() {
+    let (show, catcher) = start_with_mail().await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&[]).await;
+    let mut guest = Browser::new(&show.house);
+    guest.get("/session").await;
+    let held = post(&mut guest, &format!("{package}/seats"), &[("quantity", "2")]).await;
+    pay(&mut guest, &held, &["$144.00"]).await;
+    wait_for_email(&catcher, "ada@example.com", "Your season ticket: Fridays").await;
+    let mut seller = organizer_browser(&show.house);
+    let list = seller.get(&format!("/organizer/performances/{}/orders", season.plays[1].1)).await;
+    let order = link_starting(&list, "/organizer/orders/ord_");
+
+    let change = [("name", "Ada"), ("email", "ada@example.org"), ("reason", "Typo")];
+    let review = post(&mut seller, &format!("{order}/buyer"), &change).await;
+    assert_eq!(body_text(&review).matches("buyer-affected").count(), 2);
+
+    let path = format!("{order}/transfer");
+    let ticket = link_starting(&seller.get(&path).await, "tkt_");
+    let recipient = [("name", "Bo"), ("email", "bo@example.com")];
+    assert_shows(&post(&mut seller, &path, &recipient).await, 422, &["data-field=\"ticket\""]);
+    let offer = [recipient[0], recipient[1], ("ticket", ticket.as_str())];
+    let offered = post(&mut seller, &path, &offer).await;
+    assert_shows(&seller.follow(&offered).await, 200, &["Offered to Bo", "transfer-link"]);
+    wait_for_email(&catcher, "bo@example.com", "A ticket for you: Medea").await;
+    let mut agent = signed_in_browser(&show.house, STRANGER, &[Role::Support]);
+    let withdrawn =
+        post(&mut agent, &path.replace("/organizer", "/support"), &[("withdraw", ticket.as_str())]).await;
+    assert!(!body_text(&agent.follow(&withdrawn).await).contains("transfer-pending"));
+
+    let path = format!("{order}/refund");
+    assert_shows(&seller.get(&path).await, 200, &["This date", "2 upcoming performances"]);
+    let review = seller.get(&format!("{path}?what=remaining&credit=yes&review=yes")).await;
+    assert_shows(&review, 200, &["Hamlet", "Medea", "$144.00", "The subscription to Fridays ends"]);
+    let confirm = |expected| [("what", "remaining"), ("credit", "yes"), ("expected", expected)];
+    assert_eq!(seller.submit(&review, &path, &confirm("7200")).await.status, 409);
+    assert_eq!(seller.submit(&review, &path, &confirm("14400")).await.status, 303);
+    assert_eq!(season.seats().await, "ffffffffff");
+    assert_shows(&seller.get(&format!("{order}/transfer")).await, 200, &["no valid ticket to transfer"]);
+
+    let id = order.rsplit('/').next().unwrap().parse().unwrap();
+    let replica = &show.house.app.replica;
+    wait_until(async || read_ledger(replica, |ledger| ledger.tasks(0, 1)).unwrap().is_empty()).await;
+    let mut queued = 0;
+    for order in read_ledger(replica, |ledger| ledger.purchase(id)).unwrap().unwrap().orders {
+        for email in emails_for_order(replica, &order).await {
+            let MessageSubject::Order { notice, .. } = email.draft.about else { continue };
+            queued +=
+                usize::from(matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. }));
+        }
+    }
+    assert_eq!(queued, 1);
     show.close().await;
 }
 

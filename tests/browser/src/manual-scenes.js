@@ -150,7 +150,7 @@ export const SCENES = [
       await page.locator("[name=ticket]").first().uncheck();
       await page.getByLabel("Reason").fill("One guest cannot attend");
     },
-    shows: ["The whole order", "Custom amount", "Review refund"],
+    shows: ["This date", "Custom amount", "Review refund"],
     crop: ["[data-testid=refund-form]"],
   },
   {

@@ -73,6 +73,8 @@ pub fn wording(key: &str, is_card_sale: bool) -> &str {
         "letter-unpaid-words" => "card-sale-unpaid-words",
         "letter-charged-back-words" => "card-sale-charged-back-words",
         "org-refund-all-words" | "org-refund-tickets-words" => "card-sale-refund-words",
+        "org-refund-all" => "card-sale-refund-all",
+        "till-refund-card" => "org-refund-confirm",
         "org-refund-tickets" => "card-sale-refund-selected",
         "org-refund-review-tickets" => "card-sale-refund-review",
         _ => key,

@@ -241,7 +241,8 @@ async fn download_ticket_pdf(
 /// Starts a transfer. Send the recipient `offer.link`, or the token for `POST /v1/tickets/{id}/acceptance`.
 /// The ticket's code stops working immediately, and no new code is issued until the transfer is accepted or
 /// cancelled. A new transfer replaces a pending one. For the ticket's holder (signed in, or with a guest's
-/// token) and support.
+/// token) and support. Members who may edit orders can transfer the tickets that the buyer holds. Only the holder
+/// gets the link and the token.
 #[utoipa::path(
     post, operation_id = "transfer", path = routes::TICKET_TRANSFER_POST.path, tag = "selling",
     params(
@@ -266,8 +267,8 @@ async fn transfer_ticket(
 
 /// Cancel a ticket transfer
 ///
-/// The sender gets the ticket back with a new code, and the transfer's token stops working. For the sender
-/// and support.
+/// The sender gets the ticket back with a new code, and the transfer's token stops working. For the sender,
+/// and for staff who may start the transfer.
 #[utoipa::path(
     delete, operation_id = "call_back", path = routes::TICKET_TRANSFER_DELETE.path, tag = "selling",
     params(

@@ -1,4 +1,4 @@
-//! `/organizer/orders/{id}/buyer`: changes the buyer's name or e-mail address, after a review step.
+//! `/organizer/orders/{id}/buyer`: corrects the buyer's name or e-mail address, after a review step.
 //!
 //! Every step is a `POST`, to keep personal data out of URLs.
 
@@ -7,8 +7,13 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::OrderId;
+use marquee_http::selling::purchase_details::PurchaseDetails;
+use marquee_ledger::cards::CardStatus;
 use marquee_ledger::order::Buyer;
+use marquee_ledger::packages::RenewalStatus;
+use marquee_ledger::rules::{Action, Party};
+use marquee_ledger::{Order, OrderId, levels};
+use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::use_cases::{self, BuyerEdit};
@@ -28,6 +33,8 @@ struct ChangeBuyerPage {
     back: String,
     action: String,
     problem: Option<ProblemView>,
+    /// The form for tickets that someone else will use, if the order has any.
+    transfer_href: Option<String>,
     has_account: bool,
     leaves: bool,
     name: String,
@@ -42,6 +49,10 @@ struct ChangeBuyerPage {
 struct BuyerChangeReview {
     before: String,
     after: String,
+    /// The dates, cards and renewals that the change covers.
+    affected: Vec<String>,
+    /// The valid dates of the purchase that keep their buyer.
+    unaffected: Vec<String>,
     /// Log index of the order's last change, used to detect changes made after the review.
     seen: u64,
 }
@@ -89,7 +100,8 @@ pub(super) async fn submit_buyer_change(
     // If the order changed after the review, show the review again.
     let seen = filled.fields.get("seen");
     if seen.parse() != Ok(stored.order.changed_at_index) {
-        let page = build_page(&organizer, &stored, &details, &filled, Some(&buyer));
+        let review = build_review(&organizer, &stored.order, &buyer)?;
+        let page = build_page(&organizer, &stored, &details, &filled, Some(review));
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
         return organizer.page_context.render_with_status(status, &page);
     }
@@ -108,7 +120,7 @@ fn build_page(
     stored: &OrderWithReceipt,
     details: &PerformanceDetails,
     filled: &FormState,
-    review: Option<&Buyer>,
+    review: Option<BuyerChangeReview>,
 ) -> ChangeBuyerPage {
     let (order, localizer, fields) = (&stored.order, &organizer.localizer, &filled.fields);
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
@@ -118,10 +130,14 @@ fn build_page(
     let names = ["name", "email", "reason"];
     let faults =
         names.into_iter().filter_map(|name| Some((name, filled.faulty.message_for(name, localizer)?)));
+    let level = office_level(&organizer.page_context.app.replica, order.performance.office());
+    let is_transferable = |index| order.permits(Action::Transfer, Party::Buyer, index, false).is_ok();
+    let has_transfers = level >= levels::WHOLE_PURCHASES && (0..order.tickets.len()).any(is_transferable);
     ChangeBuyerPage {
         frame: organizer.order_page_layout(),
         trail,
         action: format!("{back}/buyer"),
+        transfer_href: has_transfers.then(|| format!("{back}/transfer")),
         back,
         problem: filled.problem_view(),
         has_account: order.buyer.account.is_some(),
@@ -130,13 +146,81 @@ fn build_page(
         email: fields.get("email"),
         reason: fields.get("reason"),
         faults: faults.collect(),
-        review: review.map(|buyer| BuyerChangeReview {
-            before: format_buyer(&order.buyer),
-            after: format_buyer(buyer),
-            seen: order.changed_at_index,
-        }),
+        review,
         request: random_token(),
     }
+}
+
+fn build_review(
+    organizer: &OrganizerContext,
+    order: &Order,
+    buyer: &Buyer,
+) -> Result<BuyerChangeReview, Problem> {
+    let app = &organizer.page_context.app;
+    let localizer = &organizer.localizer;
+    let orders = app.selling.purchase_view(order)?.orders().to_vec();
+    let purchase = PurchaseDetails::new(app, localizer.texts(), orders)?;
+    let mut affected = Vec::new();
+    let mut unaffected = Vec::new();
+    let mut renewals = Vec::new();
+    for item in &purchase.items {
+        if !order.changes_buyer_of(&item.order) {
+            unaffected.extend((!item.state.has_ended()).then(|| item.label()));
+            continue;
+        }
+        let quantity = item.quantity_text(localizer.texts());
+        affected.push(format!("{} · {quantity} · {}", item.label(), item.state_text(localizer.texts())));
+        affected.extend(describe_cards(organizer, &item.order, buyer)?);
+        if item.kind.is_in_package() && item.order.replacement().is_none() {
+            for (series, renewal) in read_ledger(&app.replica, |ledger| ledger.next_renewals(item.order.id))?
+            {
+                let line = localizer.with("org-buyer-renewal", "name", &series.definition.name);
+                if renewal.status == RenewalStatus::Open && !renewals.contains(&line) {
+                    renewals.push(line);
+                }
+            }
+        }
+    }
+    affected.extend(renewals);
+    Ok(BuyerChangeReview {
+        before: format_buyer(&order.buyer),
+        after: format_buyer(buyer),
+        affected,
+        unaffected,
+        seen: order.changed_at_index,
+    })
+}
+
+/// States what happens to the code of each card that the order sold or issued as credit.
+fn describe_cards(
+    organizer: &OrganizerContext,
+    order: &Order,
+    buyer: &Buyer,
+) -> Result<Vec<String>, Problem> {
+    let replica = &organizer.page_context.app.replica;
+    let localizer = &organizer.localizer;
+    let level = office_level(replica, order.performance.office());
+    let mut lines = Vec::new();
+    for state in read_ledger(replica, |ledger| ledger.cards_of_purchase(order, localizer.now_ms()))? {
+        let card = &state.card;
+        if card.order != Some(order.id) || state.status == CardStatus::Canceled {
+            continue;
+        }
+        let key = if order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
+            "org-buyer-card-unchanged"
+        } else if card.is_replaced
+            || read_ledger(replica, |ledger| ledger.card_stays_with_holder(card, level))?
+        {
+            "org-buyer-card-hidden"
+        } else if order.is_paid_at_counter() {
+            "org-buyer-card-unchanged"
+        } else {
+            "org-buyer-card-replaced"
+        };
+        let label = if card.pass.is_some() { "cards-pass" } else { "cards-gift-card" };
+        lines.push(localizer.with(key, "card", &localizer.with(label, "suffix", card.suffix())));
+    }
+    Ok(lines)
 }
 
 /// Formats a buyer, for example `Ada Lovelace, ada@example.com`.

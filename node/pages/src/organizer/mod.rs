@@ -32,6 +32,8 @@
 //! | [`live_sales`] | live sales of a performance |
 //! | [`waiting_room`] | a performance's waiting room |
 //! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
+//! | [`refund_review`] | the step that confirms a refund |
+//! | [`transfer`] | transferring tickets for their buyer |
 //! | [`order_filters`] | the filter form of the Orders tab |
 //! | [`order_history`] | who changed an order or scanned its tickets |
 //! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
@@ -124,6 +126,7 @@ mod performance_table;
 mod price_lists;
 mod promo_codes;
 mod publishing;
+mod refund_review;
 mod refunds;
 mod rescheduling;
 mod reservations;
@@ -144,6 +147,7 @@ mod team;
 mod terms_editor;
 mod terms_report;
 mod today;
+mod transfer;
 mod validation_messages;
 mod venue_reports;
 mod venues;
@@ -332,6 +336,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_ORDER_SETTLEMENT_POST, settlement::submit_settlement)
         .route(&routes::ORGANIZER_ORDER_BUYER, change_buyer::show_buyer_form)
         .route(&routes::ORGANIZER_ORDER_BUYER_POST, change_buyer::submit_buyer_change)
+        .route(&routes::ORGANIZER_ORDER_TRANSFER, transfer::show_transfer_form)
+        .route(&routes::ORGANIZER_ORDER_TRANSFER_POST, transfer::submit_transfer)
         .route(&routes::ORGANIZER_ORDER_ANSWERS, answers::show_answers_form)
         .route(&routes::ORGANIZER_ORDER_ANSWERS_POST, answers::submit_answers)
         .route(&routes::ORGANIZER_DOCUMENTS, documents::list_documents)
@@ -346,6 +352,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::SUPPORT_ORDER, order::show_order)
         .route(&routes::SUPPORT_ORDER_BUYER, change_buyer::show_buyer_form)
         .route(&routes::SUPPORT_ORDER_BUYER_POST, change_buyer::submit_buyer_change)
+        .route(&routes::SUPPORT_ORDER_TRANSFER, transfer::show_transfer_form)
+        .route(&routes::SUPPORT_ORDER_TRANSFER_POST, transfer::submit_transfer)
         .route(&routes::SUPPORT_ORDER_ANSWERS, answers::show_answers_form)
         .route(&routes::SUPPORT_ORDER_ANSWERS_POST, answers::submit_answers)
         .route(&routes::SUPPORT_ORDER_REFUND, refunds::show_refund_form)

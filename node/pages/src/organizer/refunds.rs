@@ -1,5 +1,5 @@
-//! `/organizer/orders/{id}/refund`: refunds the whole order, selected tickets, selected extras, or an amount that
-//! leaves the tickets valid. The total is shown before confirmation.
+//! `/organizer/orders/{id}/refund`: refunds selected tickets, the order's date, all remaining dates of its purchase,
+//! selected extras, or an amount that leaves the tickets valid. The total is shown before confirmation.
 
 use askama::Template;
 use axum::http::{StatusCode, Uri};
@@ -7,11 +7,10 @@ use axum::response::Response;
 use marquee_formats::forms::amount::parse_amount;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_http::selling::card_text::describe_card_refunds;
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::command::CancellingParty;
-use marquee_ledger::commerce::{OrderAccount, PurchaseView, RefundPreview};
-use marquee_ledger::quote::Payout;
+use marquee_ledger::commerce::{OrderAccount, PurchaseView, RefundPreview, RemainingDate, RemainingRefund};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, OrderId, Refusal, TicketId, levels};
 use marquee_services::office::{office_level, read_ledger};
@@ -23,6 +22,7 @@ use super::super::web::visit::{PageContext, PageLayout, PostedForm, random_token
 use super::access::OrganizerContext;
 use super::form::{FormValues, first_pointer_segment};
 use super::form_state::FormState;
+use super::refund_review::{RefundReview, build_review};
 use super::view_models::Breadcrumb;
 
 #[derive(Template)]
@@ -34,7 +34,11 @@ struct RefundPage {
     action: String,
     problem: Option<ProblemView>,
     buyer: String,
+    /// The order's title and start.
+    date: String,
     has_valid: bool,
+    /// Describes the choice of all remaining dates, if it is offered.
+    remaining: Option<String>,
     /// Cards are refunded only in full.
     is_card_sale: bool,
     what: String,
@@ -58,44 +62,34 @@ struct RefundPage {
     request: String,
 }
 
-struct ItemCheckbox {
-    id: String,
-    place: String,
-    price: String,
+pub(super) struct ItemCheckbox {
+    pub(super) id: String,
+    pub(super) place: String,
+    pub(super) price: String,
     is_chosen: bool,
-    is_used: bool,
-}
-
-/// The refund awaiting confirmation.
-struct RefundReview {
-    words: String,
-    lines: Vec<(String, String)>,
-    /// Explains why the amount is lower than the price of the tickets.
-    deductions: Vec<String>,
-    /// Explains how the buyer gets the money, unless the gateway pays it at once.
-    payout_warnings: Vec<String>,
-    used_warning: Option<String>,
-    /// Whether the caller can choose to put the seats of used tickets back on sale.
-    can_free_seats: bool,
-    amount: String,
-    /// The reviewed amount in minor units, used to detect changes made after the review.
-    expected: i64,
-    /// The ids of the selected tickets, or the indices of the selected lines.
-    tickets: String,
-    confirm_label: String,
+    pub(super) is_used: bool,
 }
 
 /// The requested refund.
-struct RefundSelection {
+pub(super) struct RefundSelection {
     /// Whether the tickets are canceled. Otherwise their price is lowered.
-    cancels: bool,
-    tickets: Vec<usize>,
+    pub(super) cancels: bool,
+    pub(super) tickets: Vec<usize>,
     /// The indices of the refunded order lines. Empty unless the refund names extras.
-    lines: Vec<u16>,
+    pub(super) lines: Vec<u16>,
     /// `None` for a full refund.
     amount: Option<i64>,
-    is_credit: bool,
-    preview: RefundPreview,
+    pub(super) is_credit: bool,
+    pub(super) preview: RefundPreview,
+    /// Empty unless all remaining dates are refunded.
+    dates: Vec<RemainingDate>,
+}
+
+impl RefundSelection {
+    /// Returns the amount that must not change after the review. For several dates, it includes what is taken off invoices.
+    pub(super) const fn reviewed_amount(&self) -> i64 {
+        self.preview.quote.amount + if self.dates.is_empty() { 0 } else { self.preview.quote.credited }
+    }
 }
 
 /// Returns whether the seller can cancel a ticket of the order or refund an amount.
@@ -122,7 +116,7 @@ pub(super) async fn show_refund_form(
     }
     let purchase = organizer.page_context.app.selling.purchase_view(&stored.order)?;
     let is_review = fields.contains("review");
-    let selection = if is_review { parse_refund_form(&organizer, &purchase, &mut filled) } else { None };
+    let selection = if is_review { parse_refund_form(&organizer, &purchase, &mut filled)? } else { None };
     let page = build_page(&organizer, &purchase, &details, &filled, selection.as_ref())?;
     if filled.faulty.is_empty() {
         organizer.page_context.render(&page)
@@ -160,12 +154,12 @@ pub(super) async fn issue_refund(
         filled.fields.push(ticket_field, ticket);
     }
     let purchase = organizer.page_context.app.selling.purchase_view(order)?;
-    let Some(selection) = parse_refund_form(&organizer, &purchase, &mut filled) else {
+    let Some(selection) = parse_refund_form(&organizer, &purchase, &mut filled)? else {
         return organizer
             .show_rejected_form(&filled, &build_page(&organizer, &purchase, &details, &filled, None)?);
     };
     // If the amount changed after the review, show the review again.
-    if filled.fields.get("expected").parse() != Ok(selection.preview.quote.amount) {
+    if filled.fields.get("expected").parse() != Ok(selection.reviewed_amount()) {
         let page = build_page(&organizer, &purchase, &details, &filled, Some(&selection))?;
         return organizer.page_context.render_with_status(StatusCode::CONFLICT, &page);
     }
@@ -173,7 +167,9 @@ pub(super) async fn issue_refund(
         (organizer.page_context.context(), posted.idempotency_key(), filled.fields.get("reason"));
     let tickets: Vec<TicketId> = selection.tickets.iter().map(|index| ticket_id(order, *index)).collect();
     let tickets = (!tickets.is_empty()).then_some(tickets);
-    let done = if selection.cancels {
+    let done = if !selection.dates.is_empty() {
+        use_cases::refund_remaining_dates(&context, key, id, &reason, selection.is_credit).await
+    } else if selection.cancels {
         let choices = StaffChoices::new(selection.amount, filled.fields.contains("frees_used_seats"))
             .with_credit(selection.is_credit);
         use_cases::cancel_tickets(&context, key, id, ActingAs::Seller, tickets, Some(&reason), choices).await
@@ -197,18 +193,47 @@ fn parse_refund_form(
     organizer: &OrganizerContext,
     purchase: &PurchaseView<'_>,
     filled: &mut FormState,
-) -> Option<RefundSelection> {
+) -> Result<Option<RefundSelection>, Problem> {
     let FormState { fields, faulty, .. } = filled;
     if let Err(problem) = use_cases::validate_reason(&fields.get("reason")) {
         _ = faulty.add_from_problem(problem, first_pointer_segment);
     }
-    match parse_selection(organizer, purchase, fields) {
+    let selection = if fields.get("what") == "remaining" {
+        let remaining = preview_remaining_dates(organizer, purchase.order())?;
+        let selection = remaining.map(|RemainingRefund { dates, total, .. }| RefundSelection {
+            cancels: true,
+            tickets: Vec::new(),
+            lines: Vec::new(),
+            amount: None,
+            is_credit: fields.contains("credit") && !total.payouts.is_empty(),
+            preview: total,
+            dates,
+        });
+        selection.ok_or_else(|| ("what", organizer.localizer.t("org-refund-none-remaining")))
+    } else {
+        parse_selection(organizer, purchase, fields)
+    };
+    Ok(match selection {
         Ok(selection) => faulty.is_empty().then_some(selection),
         Err((field, message)) => {
             faulty.add(field, message);
             None
         }
+    })
+}
+
+/// Returns `None` if no date remains, or if the venue's group cannot refund them in one step yet.
+fn preview_remaining_dates(
+    organizer: &OrganizerContext,
+    order: &Order,
+) -> Result<Option<RemainingRefund>, Problem> {
+    let replica = &organizer.page_context.app.replica;
+    let level = office_level(replica, order.performance.office());
+    if level < levels::WHOLE_PURCHASES {
+        return Ok(None);
     }
+    let now_ms = organizer.localizer.now_ms();
+    Ok(read_ledger(replica, |ledger| ledger.preview_remaining_refund(order.id, level, now_ms))?)
 }
 
 /// Returns the selection, or the name of the invalid field with its error message.
@@ -270,7 +295,7 @@ fn parse_selection(
         )
     })?;
     let is_credit = fields.contains("credit") && !preview.payouts.is_empty();
-    Ok(RefundSelection { cancels, tickets, lines, amount, is_credit, preview })
+    Ok(RefundSelection { cancels, tickets, lines, amount, is_credit, preview, dates: Vec::new() })
 }
 
 /// Returns the indices of the tickets that the seller can cancel. The seller can also cancel used tickets.
@@ -279,83 +304,9 @@ fn cancellable_tickets(order: &Order) -> Vec<usize> {
     (0..order.tickets.len()).filter(is_allowed).collect()
 }
 
-fn ticket_id(order: &Order, index: usize) -> TicketId {
+pub(super) fn ticket_id(order: &Order, index: usize) -> TicketId {
     // An order has at most 200 tickets, so the index fits in a `u8`.
     order.id.ticket(index as u8)
-}
-
-/// Below this feature level, a cancellation always frees the seats, and a refund does not wait for a dispute.
-fn has_after_sales_rules(organizer: &OrganizerContext, order: &Order) -> bool {
-    office_level(&organizer.page_context.app.replica, order.performance.office()) >= levels::AFTER_SALES
-}
-
-fn build_review(
-    organizer: &OrganizerContext,
-    purchase: &PurchaseView<'_>,
-    tickets: &[ItemCheckbox],
-    selection: &RefundSelection,
-) -> RefundReview {
-    let order = purchase.order();
-    let localizer = &organizer.localizer;
-    let money = |amount: i64| localizer.format_money(amount, order.currency);
-    let RefundSelection { cancels, tickets: chosen, preview, .. } = selection;
-    let words = if *cancels {
-        localizer.count(wording("org-refund-review-tickets", order.is_card_sale()), chosen.len() as u64)
-    } else {
-        localizer.t("org-refund-review-amount")
-    };
-    let ids: Vec<String> = chosen
-        .iter()
-        .map(|index| ticket_id(order, *index).to_string())
-        .chain(selection.lines.iter().map(u16::to_string))
-        .collect();
-    let shown: Vec<&ItemCheckbox> = tickets.iter().filter(|ticket| ids.contains(&ticket.id)).collect();
-    let used = shown.iter().filter(|ticket| *cancels && ticket.is_used).count();
-    let (quote, expected) = (preview.quote, preview.quote.amount);
-    let deductions = [
-        ("org-refund-retained", quote.fee),
-        ("org-refund-credited", quote.credited),
-        ("org-refund-already-returned", quote.already_returned),
-    ];
-    let payout_warnings = preview.payouts.iter().filter_map(|(payout, amount)| {
-        let warning = localizer.t(match payout {
-            _ if selection.is_credit && order.buyer.email.is_empty() => "cards-credit-without-email",
-            _ if selection.is_credit => "cards-credit-hint",
-            Payout::Gateway => return None,
-            Payout::AfterDispute if has_after_sales_rules(organizer, order) => "org-refund-after-dispute",
-            Payout::AfterDispute => "org-payment-disputed",
-            Payout::BoxOffice => "counter-refund-warning",
-            Payout::BankTransfer => "org-refund-bank-transfer",
-        });
-        Some(if *amount == expected { warning } else { format!("{}: {warning}", money(*amount)) })
-    });
-    RefundReview {
-        words,
-        lines: shown.iter().map(|ticket| (ticket.place.clone(), ticket.price.clone())).collect(),
-        deductions: deductions
-            .into_iter()
-            .filter(|(_key, amount)| *amount > 0)
-            .map(|(key, amount)| localizer.with(key, "amount", &money(amount)))
-            .collect(),
-        payout_warnings: describe_card_refunds(localizer.texts(), purchase, preview)
-            .into_iter()
-            .chain(payout_warnings)
-            .collect(),
-        used_warning: (used > 0).then(|| localizer.count("org-refund-used", used as u64)),
-        can_free_seats: used > 0 && has_after_sales_rules(organizer, order),
-        amount: money(expected),
-        expected,
-        tickets: ids.join(" "),
-        confirm_label: match preview.payouts.as_slice() {
-            _ if selection.is_credit => localizer.t("cards-refund-as-credit"),
-            [(Payout::Gateway, _)] if preview.cards.is_empty() && !order.is_card_sale() => {
-                localizer.with("till-refund-card", "amount", &money(expected))
-            }
-            _ if expected > 0 => localizer.with("org-refund-confirm", "amount", &money(expected)),
-            _ if *cancels => localizer.t("org-refund-confirm-nothing"),
-            _ => localizer.with("till-refund-invoice", "amount", &money(quote.credited)),
-        },
-    }
 }
 
 fn build_page(
@@ -370,6 +321,10 @@ fn build_page(
     let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
     let order = purchase.order();
     let used = read_ledger(&organizer.page_context.app.replica, |ledger| ledger.used_tickets(order))?;
+    let view =
+        PurchaseDetails::new(&organizer.page_context.app, localizer.texts(), purchase.orders().to_vec())?;
+    let item = view.item(order.id).ok_or_else(|| Problem::not_found("order"))?;
+    let is_card_sale = !item.kind.is_admission();
     let checkbox = |field: &'static str, index: usize, price: i64| {
         let id = ticket_id(order, index).to_string();
         let words =
@@ -377,7 +332,7 @@ fn build_page(
         ItemCheckbox {
             is_chosen: fields.get_all(field).contains(&id),
             is_used: used.contains(&index),
-            place: if order.is_card_sale() {
+            place: if is_card_sale {
                 format!("{} {}/{}", words.place, index + 1, order.tickets.len())
             } else {
                 format!("{} ({})", words.place, words.kind)
@@ -410,9 +365,21 @@ fn build_page(
         })
     };
     let extras: Vec<ItemCheckbox> = purchase.refundable_extras().into_iter().filter_map(extra).collect();
-    let review = selection.map(|selection| {
+    let mut review = selection.map(|selection| {
         let reduced = if selection.lines.is_empty() { &refund_tickets } else { &extras };
-        build_review(organizer, purchase, if selection.cancels { &tickets } else { reduced }, selection)
+        let listed = if selection.cancels { &tickets } else { reduced };
+        build_review(organizer, purchase, listed, selection, |key| wording(key, is_card_sale))
+    });
+    if let (Some(review), Some(selection)) = (&mut review, selection)
+        && !selection.dates.is_empty()
+    {
+        review.add_remaining_dates(organizer, &view, &selection.dates)?;
+    }
+    // For a single date, the choice would only repeat the one for this date, unless a link has preselected it.
+    let remaining = preview_remaining_dates(organizer, order)?.filter(|remaining| {
+        fields.get("what") == "remaining"
+            || item.kind.is_in_package()
+            || remaining.dates.iter().any(|date| date.order != order.id)
     });
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let here = organizer.order_path(order.id);
@@ -427,15 +394,18 @@ fn build_page(
         back: here,
         problem: filled.problem_view(),
         buyer: order.buyer.name.clone(),
+        date: item.label(),
         has_valid: !tickets.is_empty(),
-        is_card_sale: order.is_card_sale(),
+        remaining: remaining
+            .map(|refund| localizer.count("org-refund-remaining-words", refund.dates.len() as u64)),
+        is_card_sale,
         what: fields.get("what"),
         tickets,
         refund_amount: fields.get("refund_amount"),
-        allows_choices: purchase.allows_choices() && !order.is_card_sale(),
+        allows_choices: purchase.allows_choices() && !is_card_sale,
         allows_credit: office_level(&organizer.page_context.app.replica, order.performance.office())
             >= levels::CARDS
-            && !order.is_card_sale(),
+            && !is_card_sale,
         is_credit: fields.contains("credit"),
         refund_tickets,
         extras,

@@ -200,6 +200,13 @@ impl Outbox {
                     return self.0.notices_left.store(true, Ordering::Release);
                 }
             };
+        let summarized = match self.summarized_tasks(some, &orders) {
+            Ok(summarized) => summarized,
+            Err(error) => {
+                tracing::error!(%error, "failed to read the cancellations of purchases for notifications; will retry");
+                return self.0.notices_left.store(true, Ordering::Release);
+            }
+        };
         // An order without a charge can get here before its request has recorded its trace.
         for order in orders.values().filter(|order| order.intent.is_none()) {
             self.0.replica.context().traces.resolve(order.id, order.secret);
@@ -209,7 +216,10 @@ impl Outbox {
         let drafted = some
             .iter()
             .filter(|task| task.order().is_none_or(|order| !unchecked.contains(&order)))
-            .map(|task| (task, queues_email.then(|| task.draft_message(&orders)).flatten()));
+            .map(|task| {
+                let needs_email = queues_email && !summarized.contains(&task.number);
+                (task, needs_email.then(|| task.draft_message(&orders)).flatten())
+            });
         let drafted: Vec<(&NotificationTask, Option<MessageDraft>)> = drafted.collect();
         // A group rejects a batch as a whole, so messages that may have to wait for its upgrade go separately.
         let (newer, older): (Vec<MessageDraft>, Vec<MessageDraft>) = drafted
@@ -238,6 +248,27 @@ impl Outbox {
             self.0.notices_left.store(true, Ordering::Release);
         }
         self.finish_tasks(finished).await;
+    }
+
+    /// Returns the tasks whose notices are part of the one e-mail about a purchase's canceled dates.
+    fn summarized_tasks(
+        &self,
+        tasks: &[NotificationTask],
+        orders: &BTreeMap<OrderId, Order>,
+    ) -> Result<Vec<u64>, Failure> {
+        let mut summarized = Vec::new();
+        for task in tasks {
+            if let NotificationContent::Notice { order, notice } = task.said
+                && matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. })
+                && let Some(order) = orders.get(&order)
+                && let Some(cancellation) =
+                    self.0.replica.snapshot()?.ledger()?.order_extension(order.purchase_id())?.cancellation
+                && cancellation.replaces(order.id, notice, task.index)
+            {
+                summarized.push(task.number);
+            }
+        }
+        Ok(summarized)
     }
 
     /// Issues the missing invoices of the sales that these notifications announce. Returns the tasks to retry.

@@ -377,7 +377,7 @@ kinds! {
         "Check the order's tickets.";
     UNKNOWN_REFUND = 404 "unknown-refund", "Refund not found", "Check the order's refunds.";
     NOT_BOOKED = 409 "not-booked", "The order is not booked",
-        "Wait until it is paid. An unpaid order costs nothing and does not need to be cancelled.";
+        "If the order is unpaid, wait until it is paid. An unpaid order costs nothing and does not need to be cancelled.";
     TOO_LATE_TO_CANCEL = 409 "too-late-to-cancel", "The cancellation deadline has passed",
         "Transfer the tickets to someone else, or contact the organizer.";
     EXCHANGE_NOT_ALLOWED = 409 "exchange-not-allowed", "The organizer does not let buyers exchange tickets",

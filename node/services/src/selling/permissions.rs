@@ -70,7 +70,7 @@ pub enum TicketRole {
 }
 
 impl TicketRole {
-    /// Returns whether this role may start or cancel a transfer.
+    /// Returns whether this role may start or cancel a transfer without a member's permission.
     #[must_use]
     pub const fn may_transfer(self) -> bool {
         match self {

@@ -60,6 +60,7 @@ card-sale-covers-hint = Über diesem Preis wird die Differenz fällig. Leer lass
 card-sale-delete = Dieses Angebot löschen
 card-sale-delete-hint = Das geht nur bis zur ersten Bestellung. Nehmen Sie es danach aus dem Verkauf; verkaufte Karten bleiben gültig.
 card-sale-refund-words = Nur unbenutzte Karten lassen sich erstatten. Ihre Codes werden ungültig.
+card-sale-refund-all = Alle Karten
 card-sale-refund-selected = Ausgewählte Karten
 card-sale-refund-review = { $count ->
     [one] Eine Karte stornieren?

@@ -422,10 +422,28 @@ org-actor-gateway = Zahlungsdienst
 org-actor-system = Marquee (automatisch)
 org-refund = Erstatten
 org-refund-what = Was möchten Sie erstatten?
-org-refund-all = Die ganze Bestellung
-org-refund-all-words = Alle Tickets werden storniert und erstattet.
+org-refund-all = Dieser Termin
+org-refund-all-words = Alle Tickets für diese Vorstellung werden storniert und erstattet.
 org-refund-tickets = Einzelne Tickets
-org-refund-tickets-words = Sie werden storniert und erstattet.
+org-refund-tickets-words = Die gewählten Tickets für diese Vorstellung werden storniert und erstattet.
+org-refund-remaining = Alle verbleibenden Termine
+org-refund-remaining-words = { $count ->
+    [one] Die unbenutzten Tickets dieses Kaufs für eine kommende Vorstellung werden storniert und erstattet.
+   *[other] Die unbenutzten Tickets dieses Kaufs für { $count } kommende Vorstellungen werden storniert und erstattet.
+}
+org-refund-none-remaining = Dieser Kauf hat keinen verbleibenden Termin, der sich in einem Schritt erstatten lässt.
+org-refund-review-remaining = { $count ->
+    [one] Den verbleibenden Termin stornieren?
+   *[other] Alle { $count } verbleibenden Termine stornieren?
+}
+org-refund-left = Wird weder storniert noch erstattet
+org-refund-left-card = { $item }: Gutscheine und Mehrfachkarten bleiben gültig.
+org-refund-left-past = { $item }: Die Vorstellung hat bereits begonnen.
+org-refund-left-used = { $item }: bereits zum Einlass benutzt ({ $seats }).
+org-refund-holders-told = Die Inhaber weitergegebener Tickets werden benachrichtigt. Die Erstattung geht an den Käufer.
+org-refund-ends-subscription = Das Abonnement { $name } endet. Für die nächste Saison werden keine Plätze freigehalten, und es wird keine Einladung zur Verlängerung verschickt.
+org-refund-renewal-released = Die offene Verlängerung für { $name } wird zurückgezogen, und ihre Plätze gehen in den Verkauf.
+org-refund-renewal-stays = Das Abonnement wurde für { $name } bereits verlängert. Das ist ein eigener Kauf, der gültig bleibt.
 org-refund-amount = Ein Betrag
 org-refund-amount-words = Die Tickets bleiben gültig.
 org-amount = Betrag
@@ -549,15 +567,33 @@ org-letter-bounced = Zurückgekommen
 org-letter-again = Erneut schicken
 
 org-buyer-change = Name oder E-Mail ändern
-org-buyer-change-words = Wenn die Adresse vertippt war oder jemand anderes kommt.
-org-buyer-leaves = Jetzt gehört sie jemand anderem: Sie verlässt das Konto, mit dem gekauft wurde
+org-buyer-change-words = Korrigieren Sie hier einen Tippfehler im Namen oder in der E-Mail-Adresse. Die Änderung gilt für alles, was zusammen gekauft wurde.
+org-buyer-leaves = Den Kauf aus dem Konto des Käufers entfernen
 org-buyer-reason-hint = Bleibt bei der Bestellung, für Sie und den Support.
 org-buyer-see = Zeigen, wer die Tickets bekommt
 org-buyer-review = Tickets dorthin schicken?
 org-buyer-review-words = Die bisher verschickten Tickets und ihr Link gelten dann nicht mehr. Angebote, die niemand angenommen hat, werden zurückgezogen. Weitergegebene Tickets bleiben bei denen, die sie haben.
 org-buyer-stays-words = Das Konto, mit dem gekauft wurde, behält die Buchung.
 org-buyer-leaves-words = Das Konto, mit dem gekauft wurde, sieht die Buchung nicht mehr.
+org-buyer-transfer-instead = Kommt zu einer Vorstellung jemand anderes, geben Sie stattdessen deren Tickets weiter.
+org-buyer-affected = Die Änderung betrifft
+org-buyer-unaffected = Unverändert, weil umgetauschte Tickets eigene Käuferdaten haben
+org-buyer-renewal = Verlängerung für { $name }: Die freigehaltenen Plätze und eine neue Einladung gehen an diesen Käufer, und der alte Link gilt nicht mehr.
+org-buyer-card-replaced = { $card }: Dieser Käufer erhält einen neuen Code. Der alte Code gilt nicht mehr, auch wenn die Karte verschenkt wurde.
+org-buyer-card-hidden = { $card }: Der Code bleibt für den bisherigen Inhaber gültig, und dieser Käufer sieht ihn nicht.
+org-buyer-card-unchanged = { $card }: Der Code bleibt gleich.
 org-buyer-confirm = Ändern und Tickets schicken
+org-transfer = Jemand anderes kommt
+org-transfer-words = Der Empfänger erhält für jedes gewählte Ticket eine E-Mail und nach der Annahme einen neuen Barcode. Der bisherige Barcode gilt für diese Vorstellung sofort nicht mehr, auch nicht auf einem gedruckten Ticket. Der Rest des Kaufs bleibt beim Käufer.
+org-transfer-recipient = Tickets und Empfänger
+org-transfer-tickets = Diese Tickets weitergeben
+org-transfer-send = Tickets weitergeben
+org-transfer-back = Zurück zur Bestellung
+org-transfer-link = Link zum Annehmen des Tickets, falls die E-Mail nicht ankommt
+org-transfer-used = Dieses Ticket wurde bereits zum Einlass benutzt und kann nicht weitergegeben werden.
+org-transfer-held = Dieses Ticket wurde bereits weitergegeben. Sein Inhaber kann es über den eigenen Link weitergeben.
+org-transfer-no-ticket = Diese Bestellung hat kein gültiges Ticket. Unbezahlte Tickets, Gutscheine und Mehrfachkarten lassen sich nicht weitergeben.
+org-transfer-after-upgrade = Ihr Team kann Tickets weitergeben, sobald das laufende Software-Upgrade abgeschlossen ist. Bis dahin können Käufer das auf ihrer Buchungsseite tun.
 org-history-buyer = Name oder Adresse wurde geändert.
 org-history-given-back = { $count ->
     [one] Ein Ticket wurde storniert, für das nichts zurückging.

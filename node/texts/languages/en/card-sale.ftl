@@ -60,6 +60,7 @@ card-sale-covers-hint = Above this price, the holder pays the difference. Leave 
 card-sale-delete = Delete this offer
 card-sale-delete-hint = This is possible only until the first order. After that, take it off sale; sold cards stay valid.
 card-sale-refund-words = Only unspent cards can be refunded. Their codes stop working.
+card-sale-refund-all = All cards
 card-sale-refund-selected = Selected cards
 card-sale-refund-review = { $count ->
     [one] Cancel one card?

@@ -422,10 +422,28 @@ org-actor-gateway = Payment provider
 org-actor-system = Marquee (automatic)
 org-refund = Refund
 org-refund-what = What do you want to refund?
-org-refund-all = The whole order
-org-refund-all-words = All tickets are canceled and refunded.
+org-refund-all = This date
+org-refund-all-words = All tickets for this performance are canceled and refunded.
 org-refund-tickets = Selected tickets
-org-refund-tickets-words = The selected tickets are canceled and refunded.
+org-refund-tickets-words = The selected tickets for this performance are canceled and refunded.
+org-refund-remaining = All remaining dates
+org-refund-remaining-words = { $count ->
+    [one] The purchase’s unused tickets for one upcoming performance are canceled and refunded.
+   *[other] The purchase’s unused tickets for { $count } upcoming performances are canceled and refunded.
+}
+org-refund-none-remaining = This purchase has no remaining date that can be refunded in one step.
+org-refund-review-remaining = { $count ->
+    [one] Cancel the remaining date?
+   *[other] Cancel all { $count } remaining dates?
+}
+org-refund-left = Not canceled or refunded
+org-refund-left-card = { $item }: gift cards and passes stay valid.
+org-refund-left-past = { $item }: the performance has already started.
+org-refund-left-used = { $item }: already used for entry ({ $seats }).
+org-refund-holders-told = The holders of transferred tickets are notified. The refund goes to the buyer.
+org-refund-ends-subscription = The subscription to { $name } ends. No seats are kept for the next season, and no renewal invitation is sent.
+org-refund-renewal-released = The open renewal for { $name } is withdrawn, and its seats go on sale.
+org-refund-renewal-stays = The subscriber has already renewed for { $name }. That is a separate purchase, and it stays valid.
 org-refund-amount = Custom amount
 org-refund-amount-words = The tickets stay valid.
 org-amount = Amount
@@ -546,15 +564,33 @@ org-letter-bounced = Bounced
 org-letter-again = Send again
 
 org-buyer-change = Change name or e-mail
-org-buyer-change-words = Use this if the e-mail address was mistyped or someone else is attending.
-org-buyer-leaves = Transfer the booking to someone else and remove it from the buyer’s account
+org-buyer-change-words = Use this to correct a mistyped name or e-mail address. It changes everything that was bought together.
+org-buyer-leaves = Remove the purchase from the buyer’s account
 org-buyer-reason-hint = Saved with the order. Visible to you and support.
 org-buyer-see = Review change
 org-buyer-review = Send the tickets to this address?
 org-buyer-review-words = The tickets and link sent earlier will stop working, and pending transfers will be canceled. Tickets already transferred stay with their holders.
 org-buyer-stays-words = The booking stays in the buyer’s account.
 org-buyer-leaves-words = The booking will be removed from the buyer’s account.
+org-buyer-transfer-instead = To pass on the tickets for one performance, transfer them instead.
+org-buyer-affected = The change covers
+org-buyer-unaffected = Not changed, because exchanged tickets have their own buyer details
+org-buyer-renewal = Renewal for { $name }: the kept seats and a new invitation go to this buyer, and the old link stops working.
+org-buyer-card-replaced = { $card }: this buyer gets a new code. The old code stops working, even if the card was given away.
+org-buyer-card-hidden = { $card }: the code keeps working for its current holder, and this buyer does not see it.
+org-buyer-card-unchanged = { $card }: the code stays the same.
 org-buyer-confirm = Save and send tickets
+org-transfer = Someone else is attending
+org-transfer-words = The recipient gets an e-mail for each selected ticket, and a new barcode after accepting it. The current barcode stops working for this performance at once, even on a printed ticket. The rest of the purchase stays with the buyer.
+org-transfer-recipient = Tickets and recipient
+org-transfer-tickets = Tickets to transfer
+org-transfer-send = Transfer tickets
+org-transfer-back = Back to the order
+org-transfer-link = Link for accepting the ticket, in case the e-mail does not arrive
+org-transfer-used = This ticket was already used for entry, so it cannot be transferred.
+org-transfer-held = This ticket was already transferred. Its holder can pass it on from their own link.
+org-transfer-no-ticket = This order has no valid ticket to transfer. Unpaid tickets, gift cards and passes cannot be transferred.
+org-transfer-after-upgrade = Staff can transfer tickets once the current software upgrade has finished. Until then, buyers can do it on their booking page.
 org-history-buyer = The name or e-mail address was changed.
 org-history-given-back = { $count ->
     [one] One ticket was canceled without a refund.

@@ -60,6 +60,7 @@ card-sale-covers-hint = Por encima de este precio se paga la diferencia. Déjelo
 card-sale-delete = Eliminar esta oferta
 card-sale-delete-hint = Solo es posible antes del primer pedido. Después, retírela de la venta; las tarjetas vendidas siguen siendo válidas.
 card-sale-refund-words = Solo se reembolsan tarjetas sin usar. Sus códigos dejan de funcionar.
+card-sale-refund-all = Todas las tarjetas
 card-sale-refund-selected = Tarjetas seleccionadas
 card-sale-refund-review = { $count ->
     [one] ¿Cancelar una tarjeta?

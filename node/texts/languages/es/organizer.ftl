@@ -422,10 +422,28 @@ org-actor-gateway = Proveedor de pagos
 org-actor-system = Marquee (automático)
 org-refund = Devolver
 org-refund-what = ¿Qué se devuelve?
-org-refund-all = Todo el pedido
-org-refund-all-words = Se cancelan todas las entradas y se devuelve su precio.
+org-refund-all = Esta fecha
+org-refund-all-words = Se cancelan todas las entradas de esta función y se devuelve su precio.
 org-refund-tickets = Algunas entradas
-org-refund-tickets-words = Se cancelan y se devuelve su precio.
+org-refund-tickets-words = Se cancelan las entradas elegidas de esta función y se devuelve su precio.
+org-refund-remaining = Todas las fechas restantes
+org-refund-remaining-words = { $count ->
+    [one] Se cancelan las entradas sin usar de esta compra para una función futura y se devuelve su precio.
+   *[other] Se cancelan las entradas sin usar de esta compra para { $count } funciones futuras y se devuelve su precio.
+}
+org-refund-none-remaining = Esta compra no tiene fechas restantes que se puedan devolver en un solo paso.
+org-refund-review-remaining = { $count ->
+    [one] ¿Cancelar la fecha restante?
+   *[other] ¿Cancelar las { $count } fechas restantes?
+}
+org-refund-left = No se cancela ni se devuelve
+org-refund-left-card = { $item }: las tarjetas regalo y los bonos siguen siendo válidos.
+org-refund-left-past = { $item }: la función ya ha empezado.
+org-refund-left-used = { $item }: ya se usó para entrar ({ $seats }).
+org-refund-holders-told = Se avisa a los titulares de las entradas cedidas. La devolución es para el comprador.
+org-refund-ends-subscription = El abono { $name } termina. No se guardan asientos para la próxima temporada ni se envía una invitación para renovar.
+org-refund-renewal-released = Se retira la renovación pendiente de { $name } y sus asientos salen a la venta.
+org-refund-renewal-stays = El abonado ya ha renovado para { $name }. Es una compra aparte y sigue siendo válida.
 org-refund-amount = Un importe
 org-refund-amount-words = Las entradas siguen siendo válidas.
 org-amount = Importe
@@ -549,15 +567,33 @@ org-letter-bounced = Devuelto
 org-letter-again = Enviar de nuevo
 
 org-buyer-change = Cambiar nombre o correo
-org-buyer-change-words = Si la dirección tenía una errata o viene otra persona.
-org-buyer-leaves = Ahora es de otra persona: deja la cuenta con la que se compró
+org-buyer-change-words = Corrija aquí una errata en el nombre o en el correo. El cambio afecta a todo lo que se compró junto.
+org-buyer-leaves = Quitar la compra de la cuenta del comprador
 org-buyer-reason-hint = Se guarda con el pedido, para usted y atención al cliente.
 org-buyer-see = Ver quién recibe las entradas
 org-buyer-review = ¿Enviar las entradas allí?
 org-buyer-review-words = Las entradas enviadas antes y su enlace dejarán de valer. Se retiran las ofertas que nadie haya aceptado. Las entradas regaladas siguen siendo de quien las tiene.
 org-buyer-stays-words = La cuenta con la que se compró conserva la reserva.
 org-buyer-leaves-words = La cuenta con la que se compró ya no verá la reserva.
+org-buyer-transfer-instead = Si a una función viene otra persona, ceda solo esas entradas.
+org-buyer-affected = El cambio afecta a
+org-buyer-unaffected = Sin cambios, porque las entradas cambiadas tienen sus propios datos de comprador
+org-buyer-renewal = Renovación de { $name }: los asientos guardados y una nueva invitación pasan a este comprador, y el enlace anterior deja de valer.
+org-buyer-card-replaced = { $card }: este comprador recibe un código nuevo. El anterior deja de valer, aunque la tarjeta se haya regalado.
+org-buyer-card-hidden = { $card }: el código sigue valiendo para su titular actual, y este comprador no lo ve.
+org-buyer-card-unchanged = { $card }: el código no cambia.
 org-buyer-confirm = Cambiar y enviar las entradas
+org-transfer = Viene otra persona
+org-transfer-words = El destinatario recibe un correo por cada entrada elegida y, al aceptarla, un código nuevo. El código actual deja de valer de inmediato para esta función, también en una entrada impresa. El resto de la compra sigue siendo del comprador.
+org-transfer-recipient = Entradas y destinatario
+org-transfer-tickets = Entradas que se ceden
+org-transfer-send = Ceder las entradas
+org-transfer-back = Volver al pedido
+org-transfer-link = Enlace para aceptar la entrada, por si el correo no llega
+org-transfer-used = Esta entrada ya se usó para entrar, así que no se puede ceder.
+org-transfer-held = Esta entrada ya se cedió. Su titular puede cederla desde su propio enlace.
+org-transfer-no-ticket = Este pedido no tiene ninguna entrada válida. Las entradas sin pagar, las tarjetas regalo y los bonos no se pueden ceder.
+org-transfer-after-upgrade = El personal podrá ceder entradas cuando termine la actualización del software. Hasta entonces, los compradores pueden hacerlo en la página de su reserva.
 org-history-buyer = El pedido cambió de nombre o dirección.
 org-history-given-back = { $count ->
     [one] Se canceló una entrada por la que no se devolvió nada.

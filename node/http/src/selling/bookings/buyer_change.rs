@@ -27,7 +27,7 @@ pub struct BuyerChangeForm {
     /// E-mail address that receives the tickets.
     #[schema(example = "ada@example.com")]
     pub email: Option<String>,
-    /// Whether to detach the order from the buyer's account because someone else will attend.
+    /// Whether to detach the order from the buyer's account.
     /// The new recipient opens the order through the link in their e-mail.
     #[serde(default)]
     pub leaves_account: bool,
@@ -56,7 +56,7 @@ pub(super) struct OrderPatch {
     /// E-mail address that receives the tickets.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
-    /// Whether to detach the order from the buyer's account because someone else will attend.
+    /// Whether to detach the order from the buyer's account.
     /// The new recipient opens the order through the link in their e-mail.
     #[serde(default)]
     leaves_account: bool,
@@ -70,7 +70,8 @@ pub(super) struct OrderPatch {
 
 /// Change an order's name, e-mail address or answers
 ///
-/// For the event's organizer and support, when the e-mail address was mistyped or someone else will attend.
+/// For the event's organizer and support, to correct the buyer of all bookings of a checkout. If someone else
+/// attends one performance, use `POST /v1/tickets/{id}/transfer` instead.
 /// The order gets a new link and new ticket codes, pending transfers are cancelled, and the tickets are sent
 /// to the order's new e-mail address. Tickets that were already transferred stay with their holders.
 ///

@@ -12,6 +12,7 @@ pub mod free {
 }
 mod history;
 mod purchase;
+mod purchase_cancellation;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -71,6 +72,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_PATCH, routes!(buyer_change::patch_buyer))
         .api_route(&routes::BOOKING_TICKETS, routes!(download_tickets_pdf))
         .api_route(&routes::BOOKING_CANCELLATION, routes!(cancel_booking))
+        .api_route(&routes::BOOKING_PURCHASE_CANCELLATION, routes!(purchase_cancellation::cancel_purchase))
         .api_route(&routes::BOOKING_REFUNDS, routes!(refund_booking))
         .api_route(&routes::BOOKING_CONSENT_WITHDRAWAL, routes!(consent::withdraw_consent))
         .merge(super::customers::router(app))

@@ -1,22 +1,27 @@
 //! Transferring a ticket to another person.
 
+use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{RequestKey, TicketId};
-use marquee_state::organizations::Capability;
+use marquee_ledger::staff_transfer::StaffTransfer;
+use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, RequestKey, TicketId, levels};
+use marquee_state::accounts::Role;
+use marquee_state::organizations::{Capability, Permission, Resource};
 
 use super::access::restrict_member_link;
-use super::{Contact, load_authorized_ticket};
+use super::{ActingAs, Contact, authorize_order, load_authorized_ticket, selected_tickets};
+use crate::access::require_capability_for;
+use crate::office::office_level;
 use crate::quotas::Quotas;
-use crate::selling::permissions::{CallerCredentials, transfer_token};
+use crate::selling::permissions::{CallerCredentials, TicketRole, transfer_token};
 use crate::selling::unpaid_limit::ClientNetwork;
 use crate::{NodeServices, Problem, RequestContext};
 
 /// Starts a transfer. The ticket's code stops working.
 ///
 /// # Errors
-/// If the caller is not the holder or support, the recipient is invalid, or the ledger rejects the transfer.
+/// If the caller is not the holder or authorized staff, the recipient is invalid, or the ledger rejects the transfer.
 #[compile_once]
 pub async fn transfer_ticket(
     context: &RequestContext,
@@ -24,6 +29,9 @@ pub async fn transfer_ticket(
     id: TicketId,
     recipient: Contact,
 ) -> Result<(), Problem> {
+    if acts_as_staff(context, id)? {
+        return transfer_as_staff(context, key, id.order(), vec![id], Some(recipient)).await;
+    }
     authorize_transfer(context.node(), id, &context.credentials())?;
     Ok(context.selling().transfer_ticket(key, id, recipient.into_recipient(context)?).await?)
 }
@@ -31,15 +39,55 @@ pub async fn transfer_ticket(
 /// Cancels a pending transfer.
 ///
 /// # Errors
-/// If the caller is not the holder or support, or no transfer is pending.
+/// If the caller is not the holder or authorized staff, or no transfer is pending.
 #[compile_once]
 pub async fn cancel_transfer(
     context: &RequestContext,
     key: Option<RequestKey>,
     id: TicketId,
 ) -> Result<(), Problem> {
+    if acts_as_staff(context, id)? {
+        return transfer_as_staff(context, key, id.order(), vec![id], None).await;
+    }
     authorize_transfer(context.node(), id, &context.credentials())?;
     Ok(context.selling().cancel_transfer(key, id).await?)
+}
+
+/// Starts the transfer of an order's tickets for the buyer. Without a recipient, cancels their pending transfers. Only
+/// support may also act for the holder of a transferred ticket.
+///
+/// # Errors
+/// If the caller is not authorized, the input is invalid, or the ledger rejects the transfer.
+#[compile_once]
+pub async fn transfer_as_staff(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    tickets: Vec<TicketId>,
+    recipient: Option<Contact>,
+) -> Result<(), Problem> {
+    let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::EditOrders])?;
+    let claims = context.account()?;
+    let tickets = selected_tickets(Some(tickets))?;
+    if !claims.roles.may_act_as(Role::Support) {
+        require_capability_for(context.replica(), claims, Capability::Operate, Resource::sale(&order))?;
+        let mut all = (0..=u8::MAX).zip(&order.tickets);
+        if all.any(|(index, ticket)| ticket.gift.is_some() && tickets.contains(&id.ticket(index))) {
+            return Err(Problem::forbidden("only its holder and support can transfer a transferred ticket"));
+        }
+    }
+    let to = recipient.map(|recipient| recipient.into_recipient(context)).transpose()?;
+    let step = if to.is_some() { "offered" } else { "transfers canceled" };
+    let note = format!("{step}: {} of {} tickets", tickets.len(), order.tickets.len());
+    let transfer = Box::new(StaffTransfer::new(id, tickets, to, claims.account));
+    match context.replica().submit_extended(key, ExtendedCommand::TransferTickets(transfer)).await?.result {
+        Ok(_transferred) => {
+            audit_notes::note_change(None, note);
+            Ok(())
+        }
+        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
+        Err(other) => Err(Problem::unexpected(&other)),
+    }
 }
 
 /// Accepts the transfer that the caller's ticket token names. `secret` becomes a guest's token for the ticket, and a
@@ -88,7 +136,7 @@ pub async fn complete_transfer_from(
     quotas.enforce(key, accept).await
 }
 
-/// Checks that the caller may transfer the ticket.
+/// Checks that the caller is the ticket's holder or support. Members use [`transfer_as_staff`].
 ///
 /// # Errors
 /// `unknown-ticket` or `forbidden`.
@@ -104,4 +152,11 @@ pub fn authorize_transfer(
     }
     tracing::info!(ticket = %id, account = ?credentials.account.map(|known| known.0), "ticket transfer rejected: the caller is not the holder or support");
     Err(Problem::forbidden("only the ticket's holder and support can transfer it"))
+}
+
+/// Below feature level 21, members cannot transfer tickets, and support uses the holder's command.
+fn acts_as_staff(context: &RequestContext, id: TicketId) -> Result<bool, Problem> {
+    let (order, _index, role) = load_authorized_ticket(context.node(), id, &context.credentials())?;
+    Ok(matches!(role, TicketRole::Of(role) if role.may_act_for_seller())
+        && office_level(context.replica(), order.performance.office()) >= levels::WHOLE_PURCHASES)
 }

@@ -1,0 +1,52 @@
+//! Canceling all remaining dates of a booking's purchase.
+
+use axum::extract::State;
+use marquee_ledger::OrderId;
+use marquee_services::RequestContext;
+use marquee_services::selling::use_cases;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::body::OrderBody;
+use super::order_response;
+use crate::extract::{Id, IdempotencyKey, Json};
+use crate::problem::Problem;
+use crate::{App, routes};
+
+/// The options for canceling a purchase's remaining performances.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = PurchaseCancellation)]
+pub(super) struct PurchaseCancellationForm {
+    /// The reason shown to the buyer.
+    #[serde(default)]
+    reason: String,
+    /// Whether the buyer gets one credit code instead of money. Parts that gift cards paid return to those cards.
+    #[serde(default)]
+    as_credit: bool,
+}
+
+/// Cancel all remaining performances of a purchase
+///
+/// For the event's organizer and support. Cancels and fully refunds the purchase's unused tickets for every
+/// performance that has not started, including exchanged and transferred ones. All of them are canceled, or none.
+/// Gift cards and passes that were bought with them stay valid. A season ticket's subscription ends, so its seats are
+/// not kept for the next season. The buyer gets one e-mail, and each booking has its own webhook events.
+///
+/// Fails with `not-booked` if no such ticket is left.
+#[utoipa::path(
+    post, operation_id = "cancel_purchase", path = routes::BOOKING_PURCHASE_CANCELLATION.path, tag = "organizing",
+    params(("id" = String, Path, description = "Any order of the purchase")),
+    request_body = PurchaseCancellationForm,
+    responses((status = 200, description = "The updated order", body = OrderBody)),
+)]
+pub(super) async fn cancel_purchase(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    context: RequestContext,
+    idempotency: IdempotencyKey,
+    Json(body): Json<PurchaseCancellationForm>,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    use_cases::refund_remaining_dates(&context, idempotency.key(), id, &body.reason, body.as_credit).await?;
+    order_response(&app, id, &context)
+}
