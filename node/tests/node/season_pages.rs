@@ -281,6 +281,7 @@ async fn subscribers_are_invited_and_reminded_until_they_renew_or_decline() {
 
     let invitation = wait_for_email(&catcher, "ada@example.com", "Renew your seats: Fridays").await;
     assert!(invitation.contains("row A, seat 2 · Adult, $72.00"), "{invitation}");
+    assert!(invitation.contains("Hello Ada King,") && invitation.contains("Total: $144.00"), "{invitation}");
     let link = first_link(&invitation);
     let mut ada = Browser::new(&show.house);
     let guessed = format!("{}.{}", link.split_once('.').unwrap().0, "A".repeat(22));
@@ -341,7 +342,7 @@ async fn imported_subscribers_can_export_and_erase_their_data() {
     show.close().await;
 }
 
-async fn wait_until(condition: impl AsyncFn() -> bool) {
+pub(crate) async fn wait_until(condition: impl AsyncFn() -> bool) {
     let met = async {
         while !condition().await {
             tokio::time::sleep(std::time::Duration::from_millis(20)).await;

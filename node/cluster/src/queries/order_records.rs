@@ -1,7 +1,7 @@
 //! The records that a venue stores beside an order: scans, door notes and the order's purchase.
 
 use marquee_ledger::answers::AnswerChange;
-use marquee_ledger::commerce::{PurchaseState, PurchaseView};
+use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState, PurchaseView};
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::purchase::{PurchasePayment, PurchaseRecord};
 use marquee_ledger::read::Reader;
@@ -60,6 +60,9 @@ pub struct OrderRecords {
     /// The corrections of the answers.
     #[serde(default)]
     pub answer_changes: Vec<AnswerChange>,
+    /// The latest cancellation of all remaining dates, if the purchase has several orders.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancellation: Option<PurchaseCancellation>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -73,7 +76,13 @@ impl OrderRecords {
     fn read(ledger: &Reader<'_>, order: &Order, level: Level) -> Result<Self, Failure> {
         let purchase = if has_purchase_record(order) { ledger.purchase(order.id)? } else { None };
         let encode = |payment: PurchasePayment| (payment.order, payment.method, payment.amount);
+        let cancellation = if order.purchase.is_some() {
+            ledger.order_extension(order.purchase_id())?.cancellation
+        } else {
+            None
+        };
         Ok(Self {
+            cancellation,
             used: ledger.used_tickets(order)?,
             is_blocked_by_staff: ledger.door_note(order)?.is_blocked,
             attendances: read_attendances(ledger, order)?,

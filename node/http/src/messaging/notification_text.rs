@@ -4,7 +4,7 @@ use marquee_formats::calendar::format_street_address;
 use marquee_ledger::change::{OrderNotice, TicketNotice, VenueChange};
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{OrderId, PerformanceId};
+use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
 use marquee_services::messaging::subjects::DecodedSubject;
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::accounts::UserAgent;
@@ -62,9 +62,12 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
             || app.selling.performance_details_or_draft(performance).filter(PerformanceDetails::is_undated);
         app.selling.performance_details(performance).or_else(undated)
     });
-    let title = match &showing {
-        Some(showing) => showing.event.facts.title.clone(),
-        None => texts.t("notification-gone").into_owned(),
+    // A notice about several dates of a purchase names no performance.
+    let purchase = noted.about.order().filter(|_order| noted.performance.is_none());
+    let title = match (&showing, purchase) {
+        (Some(showing), _) => showing.event.facts.title.clone(),
+        (None, Some(order)) => texts.with("notification-booking", "number", BookingNumber::from(order)),
+        (None, None) => texts.t("notification-gone").into_owned(),
     };
     let is_card_sale = showing.as_ref().is_some_and(PerformanceDetails::is_undated);
     let says = |key: &str| vec![NotificationLine::from(texts.t(wording(key, is_card_sale)).into_owned())];
@@ -108,7 +111,7 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
                 OrderNotice::Expired => says("bank-transfer-ended-words"),
                 OrderNotice::Cancelled { .. }
                 | OrderNotice::Refunded { .. }
-                | OrderNotice::RefundSent { .. } => Vec::new(),
+                | OrderNotice::RefundSent { .. } => place(),
                 OrderNotice::RefundFailed { .. } => says("letter-refund-still-owed"),
                 OrderNotice::ChargedBack => says("letter-charged-back-words"),
                 OrderNotice::Reissued => says("letter-reissued-words"),

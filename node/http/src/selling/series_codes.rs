@@ -1,4 +1,4 @@
-//! The one barcode of each seat of a series, for e-mails and PDFs.
+//! The one barcode of each seat of a series, for PDFs.
 
 use marquee_cluster::queries::packages::SeriesBarcodesQuery;
 use marquee_compile_once::compile_once;
@@ -35,7 +35,8 @@ pub async fn series_codes(
     asker: &CallerCredentials,
 ) -> Result<Vec<SeriesCode>, Problem> {
     let mut codes: Vec<SeriesCode> = Vec::new();
-    let ids: Vec<_> = orders.iter().filter(|order| order.is_package()).map(|order| order.id).collect();
+    let ids: Vec<_> =
+        orders.iter().filter(|order| order.kind().is_in_package()).map(|order| order.id).collect();
     let Some(venue) = ids.first().map(|id| Partition::Venue(id.partition())) else { return Ok(codes) };
     let barcodes =
         app.replica.context().query_extended(app.replica.id(), venue, SeriesBarcodesQuery::new(ids)).await?;
@@ -43,13 +44,14 @@ pub async fn series_codes(
         let Some(position) = orders.iter().position(|order| order.id == id) else { continue };
         let order = &orders[position];
         let performance = app.selling.performance_or_draft(order.performance);
-        if performance.and_then(|known| app.selling.ticket_code(order, index, &known, asker)).is_none() {
+        let asker = asker.within_purchase(orders, order);
+        if performance.and_then(|known| app.selling.ticket_code(order, index, &known, &asker)).is_none() {
             continue;
         }
         if let Some(code) = codes.iter_mut().find(|code| code.barcode == barcode) {
             code.orders.push(position);
-        } else if let Some(line) = order.pricing.as_ref().and_then(|pricing| pricing.lines.first()) {
-            codes.push(SeriesCode { name: line.name.clone(), barcode, index, orders: vec![position] });
+        } else if let Some(name) = order.package_name() {
+            codes.push(SeriesCode { name: name.to_owned(), barcode, index, orders: vec![position] });
         }
     }
     Ok(codes)
@@ -64,7 +66,9 @@ impl SeriesCode {
         asker: &CallerCredentials,
         texts: Texts,
     ) -> Result<PrintableBooking, Problem> {
-        let mut sheet = build_ticket_sheet(app, &orders[self.orders[0]], Some(self.index), asker, texts)?;
+        let order = &orders[self.orders[0]];
+        let mut sheet =
+            build_ticket_sheet(app, order, Some(self.index), &asker.within_purchase(orders, order), texts)?;
         sheet.title = texts.with("printed-title", "title", &self.name);
         sheet.event.clone_from(&self.name);
         sheet.when = texts.t("season-code").into_owned();

@@ -3,22 +3,40 @@
 use marquee_cluster::queries::cards::CardSelection;
 use marquee_http::Problem;
 use marquee_http::selling::card_text::{describe_card_refund, describe_credit};
+use marquee_ledger::cards::{Card, CardRefund};
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::commerce::PurchaseState;
+use marquee_ledger::commerce::{Purchase, PurchaseState};
 use marquee_ledger::order::{RefundId, RefundStatus};
-use marquee_ledger::{Order, OrderId};
+use marquee_ledger::{Currency, Order, OrderId};
 use marquee_services::selling::gift_cards::query_cards;
 use marquee_texts::Texts;
 
 use super::emails::MessageComposer;
 
-/// A sentence for each of a purchase's refunds to a card.
-#[derive(Default)]
-pub(super) struct CardRefundTexts(Vec<(OrderId, RefundId, String)>);
+/// Words a purchase's refunds to cards.
+pub(super) struct CardRefundTexts<'p> {
+    texts: Texts,
+    purchase: &'p Purchase,
+    currency: Currency,
+    venue: &'p str,
+    /// The purchase's credit, if it has any.
+    cards: Vec<Card>,
+}
 
-impl CardRefundTexts {
+impl CardRefundTexts<'_> {
+    /// Returns the sentence for a refund, or `None` if it did not go to a card.
     pub(super) fn get(&self, order: OrderId, refund: RefundId) -> Option<String> {
-        self.0.iter().find(|entry| (entry.0, entry.1) == (order, refund)).map(|entry| entry.2.clone())
+        let found =
+            self.purchase.card_refunds.iter().find(|part| (part.order, part.refund) == (order, refund));
+        found.map(|refund| self.describe(refund))
+    }
+
+    pub(super) fn describe(&self, refund: &CardRefund) -> String {
+        if !refund.is_credit {
+            return describe_card_refund(self.texts, self.purchase, refund, self.currency);
+        }
+        let code = self.cards.iter().find(|card| card.id == refund.card).and_then(Card::code_for_buyer);
+        describe_credit(self.texts, &self.texts.money(refund.amount, self.currency), self.venue, code)
     }
 }
 
@@ -36,34 +54,21 @@ pub(super) fn possible_card_refund(order: &Order, notice: OrderNotice) -> Option
 }
 
 impl MessageComposer {
-    pub(super) async fn card_refund_texts(
+    pub(super) async fn card_refund_texts<'p>(
         &self,
         texts: Texts,
         order: &Order,
-        state: &PurchaseState,
-        venue: &str,
-    ) -> Result<CardRefundTexts, Problem> {
-        let refunds = &state.purchase.card_refunds;
+        state: &'p PurchaseState,
+        venue: &'p str,
+    ) -> Result<CardRefundTexts<'p>, Problem> {
+        let purchase = &state.purchase;
         let mut cards = Vec::new();
-        if refunds.iter().any(|refund| refund.is_credit) {
-            cards =
+        if purchase.card_refunds.iter().any(|refund| refund.is_credit) {
+            let found =
                 query_cards(&self.0.replica, order.id.partition(), CardSelection::PurchaseCards(order.id))
-                    .await?
-                    .cards;
+                    .await?;
+            cards.extend(found.cards.into_iter().map(|known| known.card));
         }
-        let mut sentences = Vec::new();
-        for refund in refunds {
-            let sentence = if refund.is_credit {
-                let code = cards
-                    .iter()
-                    .find(|known| known.card.id == refund.card)
-                    .and_then(|known| known.card.code_for_buyer());
-                describe_credit(texts, &texts.money(refund.amount, order.currency), venue, code)
-            } else {
-                describe_card_refund(texts, &state.purchase, refund, order.currency)
-            };
-            sentences.push((refund.order, refund.refund, sentence));
-        }
-        Ok(CardRefundTexts(sentences))
+        Ok(CardRefundTexts { texts, purchase, currency: order.currency, venue, cards })
     }
 }

@@ -6,20 +6,15 @@
 use askama::Template;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use marquee_cluster::queries::order_records::OrderRecordsQuery;
+use marquee_cluster::queries::order_records::{OrderRecords, OrderRecordsQuery};
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::Failure;
-use marquee_http::api::display_text::format_seat;
 use marquee_http::api::start_text::format_start;
-use marquee_http::selling::sold_cards::{CARDS_FILE_NAME, render_sold_cards, wording};
-use marquee_http::{App, Problem, kinds, selling::guest_tokens, selling::ticket_pdf};
+use marquee_http::{App, Problem, kinds, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::commerce::PurchaseState;
-use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{BookingNumber, ConversationId, Money, Order, OrderId, PerformanceId, RequestKey};
 use marquee_mail::{Attachment, Email};
-use marquee_print::ticket::PaperFormat;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::messaging::bounces::BounceToken;
 use marquee_services::messaging::email_delivery::{
@@ -39,18 +34,13 @@ use marquee_state::partition::Partition;
 use marquee_state::support::Author;
 use marquee_texts::{Language, Texts};
 
-use crate::messaging::basket_emails::{is_covered, mention_others};
-use crate::messaging::card_refunds::{CardRefundTexts, possible_card_refund};
 use crate::messaging::email_branding::EmailBranding;
+use crate::messaging::email_dates::EmailDates;
 use crate::messaging::embedded_tickets::EmbeddedTicket;
-use crate::messaging::order_emails::{OrderEmailContext, is_outdated};
 use crate::messaging::payment_link::compose_payment_link;
-use crate::messaging::receipt::EmailReceipt;
+use crate::messaging::receipt::{EmailArtwork, EmailReceipt};
 use crate::messaging::renewal_emails::compose_renewal;
-use crate::messaging::split_refunds::{describe_other_refunds, is_stated_elsewhere};
 use crate::messaging::transfer_emails::tickets_transferred_to;
-use crate::selling::checkout_page::selection_path;
-use crate::selling::downloads::render_calendar_entry;
 
 /// Maximum number of bookings listed in an e-mail.
 const LISTED_BOOKINGS_MAX: usize = 20;
@@ -59,8 +49,6 @@ const LISTED_BOOKINGS_MAX: usize = 20;
 const BOOKING_LIST_RETRIES: u16 = 3;
 /// Maximum number of links in a booking list.
 const BOOKING_LINKS_MAX: usize = 50;
-/// Delay before a declined-payment e-mail, in milliseconds. The buyer may be about to pay another way.
-const DECLINED_EMAIL_DELAY_MS: u64 = 60_000;
 /// Time within which a rescheduling or venue change is assumed to reach every node, in milliseconds.
 const RESCHEDULE_PROPAGATION_MS: u64 = 10 * 60_000;
 
@@ -80,10 +68,16 @@ pub(crate) struct EmailContent {
     pub(crate) subject: String,
     pub(crate) headline: String,
     pub(crate) paragraphs: Vec<String>,
-    /// List items: a booking's start time, venue and seats, or bookings with their links.
+    /// An image below the headline.
+    pub(crate) artwork: Option<EmailArtwork>,
+    /// The dates and seats that the e-mail is about.
+    pub(crate) dates: EmailDates,
+    /// Whether the dates come before the paragraphs.
+    pub(crate) starts_with_dates: bool,
+    /// The codes below the dates.
+    pub(crate) tickets: Vec<EmbeddedTicket>,
+    /// List items, such as bookings with their links.
     pub(crate) facts: Vec<EmailListItem>,
-    /// Set if the e-mail delivers tickets. It then starts with the facts and these codes, before the paragraphs.
-    pub(crate) tickets: Option<Vec<EmbeddedTicket>>,
     /// Label and URL of the primary action.
     pub(crate) action: Option<(String, String)>,
     /// Label and URL of the secondary action.
@@ -142,7 +136,7 @@ impl EmailComposer for MessageComposer {
                     self.compose_transfer_email(texts, message, order.ticket(*ticket), *what).await
                 }
                 MessageSubject::Order { order, notice } => {
-                    self.compose_order_email(texts, message, *order, *notice).await
+                    Box::pin(self.compose_order_email(texts, message, *order, *notice)).await
                 }
                 MessageSubject::Password { account, credential } => {
                     let to = &message.draft.to;
@@ -260,7 +254,7 @@ impl MessageComposer {
         let branding = content.branding.take().unwrap_or_else(|| EmailBranding::for_site(&self.0));
         let html = EmailHtml { email: &content, branding: &branding }.render();
         let sender_name = branding.brand.custom_name().map(str::to_owned);
-        attachments.extend(content.tickets.iter().flatten().map(|ticket| ticket.image.clone()));
+        attachments.extend(content.tickets.iter().map(|ticket| ticket.image.clone()));
         let settings = self.0.settings();
         let email =
             Email {
@@ -331,12 +325,12 @@ impl MessageComposer {
         Ok(orders)
     }
 
-    /// Fetches the purchase of a changed order from its venue's home node. Returns `None` below feature level 15.
-    pub(crate) async fn fetch_purchase(&self, id: OrderId) -> Result<Option<PurchaseState>, Problem> {
+    /// Fetches the records of an order, such as its purchase, from its venue's home node. Returns `None` below feature level 15.
+    pub(crate) async fn fetch_records(&self, id: OrderId) -> Result<Option<OrderRecords>, Problem> {
         let (replica, query) = (&self.0.replica, OrderRecordsQuery::new(vec![id]));
         match replica.context().query_extended(replica.id(), Partition::Venue(id.partition()), query).await {
             Err(Failure::TooNew { .. }) => Ok(None),
-            answer => Ok(answer?.pop().flatten().and_then(|records| records.state)),
+            answer => Ok(answer?.pop().flatten()),
         }
     }
 
@@ -346,145 +340,6 @@ impl MessageComposer {
             Some(_account) => page,
             None => format!("{page}?key={}", guest_tokens::encode(order.secret)),
         }
-    }
-
-    async fn compose_order_email(
-        &self,
-        texts: Texts,
-        message: &Message,
-        id: OrderId,
-        notice: OrderNotice,
-    ) -> Result<Option<(EmailContent, Vec<Attachment>)>, Problem> {
-        let to = &message.draft.to;
-        let written_ms = message.written_ms;
-        let unknown = || Problem::not_found("order");
-        let order = self.fetch_order_for(&message.draft, id).await?;
-        let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
-        if let OrderNotice::Moved { from_ms } = notice
-            && !self.is_rescheduled(&showing, from_ms, written_ms)?
-        {
-            return Ok(None);
-        }
-        self.require_venue_change(&showing, notice, written_ms)?;
-        let basket = self.fetch_basket(&message.draft, &order, notice).await?;
-        if is_covered(&message.draft, &order, notice, &basket) {
-            return Ok(None);
-        }
-        if notice == OrderNotice::Declined {
-            let words = self.compose_declined_email(texts, &order, &showing, written_ms).await?;
-            return Ok(words.map(|words| (words, Vec::new())));
-        }
-        // Never send to an erased buyer or a former e-mail address, because the link grants access to the
-        // order.
-        if is_outdated(&order, notice) || !has_email(&order.buyer, to) {
-            return Ok(None);
-        }
-        if basket.len() > 1 && notice == OrderNotice::Booked {
-            return Box::pin(self.compose_basket_tickets(texts, &message.draft, &order, &basket)).await;
-        }
-        let may_be_split = order.has_other_orders()
-            && matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. });
-        let card_refund = possible_card_refund(&order, notice);
-        let purchase =
-            if may_be_split || card_refund.is_some() { self.fetch_purchase(id).await? } else { None };
-        let cards = match &purchase {
-            Some(state) => self.card_refund_texts(texts, &order, state, &showing.venue.facts.name).await?,
-            None => CardRefundTexts::default(),
-        };
-        let orders = purchase.map_or_else(Vec::new, |purchase| purchase.orders);
-        if is_stated_elsewhere(&order, notice, &orders, &cards) {
-            return Ok(None);
-        }
-        let bank = order.transfer_due().and_then(|_due| self.0.selling.bank_details(order.performance));
-        let mut words = OrderEmailContext {
-            texts,
-            order: &order,
-            showing: &showing,
-            now_ms: self.0.now_ms(),
-            bank: bank.as_ref(),
-        }
-        .compose_notice(notice);
-        if let Some(sentence) = card_refund.and_then(|refund| cards.get(id, refund)) {
-            // The last paragraph only says that the refund was paid another way.
-            words.paragraphs.pop();
-            words.paragraphs.push(sentence);
-        }
-        words.paragraphs.extend(describe_other_refunds(texts, &order, notice, &orders, &cards));
-        let branding =
-            words.branding.insert(EmailBranding::for_seller(&self.0, texts, &showing, Some(&order)));
-        branding.links.extend(self.resubscribe_offer(texts, to, &showing)?);
-        let hall = self.0.selling.seat_map(&showing.performance)?;
-        let places =
-            order.valid_tickets().map(|(_index, ticket)| format_seat(texts, &hall, ticket.place.place));
-        if matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::ChargedBack)
-            && order.valid_tickets().next().is_some()
-        {
-            let kept = places.collect::<Vec<_>>().join("; ");
-            words.paragraphs.push(texts.with("letter-kept", "places", kept));
-        } else if basket.len() > 1 {
-            mention_others(texts, &mut words, basket.len());
-            words.facts = self.list_dates(texts, &basket)?;
-        } else {
-            words.facts.extend(places.map(EmailListItem::from));
-        }
-        if notice == OrderNotice::Booked {
-            words.receipt =
-                Some(Box::new(self.receipt(texts, &order, &showing, std::slice::from_ref(&order))?));
-        }
-        let number = BookingNumber::from(order.id);
-        words.facts.push(format!("{}: {number}", texts.t("booking-number")).into());
-        words.action = Some((texts.t("letter-see-booking").into_owned(), self.booking_url(&order)));
-        if matches!(notice, OrderNotice::Moved { .. }) && self.0.now_ms() < order.whole_until_ms {
-            // A buyer who transferred all tickets cannot confirm attendance for the recipients.
-            if order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none()) {
-                let page = format!("{}#moved", self.booking_url(&order));
-                words.action = Some((texts.t("will-come").into_owned(), page));
-            }
-            if !order.cancellable_by_buyer(&[], self.0.now_ms()).is_empty() {
-                words.instead = Some((texts.t("cannot-come").into_owned(), self.refund_url(&order)));
-            }
-        }
-        let mut attachments = match notice {
-            OrderNotice::Booked
-            | OrderNotice::Moved { .. }
-            | OrderNotice::VenueChanged(_)
-            | OrderNotice::Exchanged
-            | OrderNotice::Reissued => self.buyer_attachments(texts, &order).await?,
-            OrderNotice::Unfulfilled
-            | OrderNotice::Cancelled { .. }
-            | OrderNotice::Refunded { .. }
-            | OrderNotice::Declined
-            | OrderNotice::RefundFailed { .. }
-            | OrderNotice::RefundSent { .. }
-            | OrderNotice::PaymentDue
-            | OrderNotice::Expired
-            | OrderNotice::ChargedBack
-            | OrderNotice::Ticket { .. } => Vec::new(),
-        };
-        let delivers_tickets =
-            matches!(notice, OrderNotice::Booked | OrderNotice::Exchanged | OrderNotice::Reissued);
-        if delivers_tickets && !attachments.is_empty() {
-            words.tickets =
-                Some(self.embedded_tickets(texts, &order, None, &showing, &buyer_credentials(&order))?);
-        }
-        if delivers_tickets && order.is_card_sale() {
-            attachments.extend(self.attach_cards(texts, &order, &mut words).await?);
-        }
-        Ok(Some((words, attachments)))
-    }
-
-    /// Renders a purchase's gift cards and passes, and mentions them. They get their own file, to be given away.
-    pub(super) async fn attach_cards(
-        &self,
-        texts: Texts,
-        order: &Order,
-        email: &mut EmailContent,
-    ) -> Result<Option<Attachment>, Problem> {
-        let Some(content) = render_sold_cards(&self.0, order, &buyer_credentials(order), texts).await? else {
-            return Ok(None);
-        };
-        email.paragraphs.push(texts.t("card-sale-attached").into_owned());
-        Ok(Some(Attachment { name: CARDS_FILE_NAME.to_owned(), media_type: "application/pdf", content }))
     }
 
     /// Returns whether the performance has been rescheduled away from the start time `from_ms`.
@@ -518,86 +373,6 @@ impl MessageComposer {
         // A takeover can discard the change, in which case its version never arrives.
         let is_late = self.0.now_ms().saturating_sub(written_ms) > RESCHEDULE_PROPAGATION_MS;
         if is_behind && !is_late { Err(Problem::not_found("venue")) } else { Ok(()) }
-    }
-
-    /// Returns the URL of the one-click full refund.
-    fn refund_url(&self, order: &Order) -> String {
-        let page = format!("{}/bookings/{}/cancel?review=all", self.0.shop_url(), order.id);
-        match order.buyer.account {
-            Some(_account) => page,
-            None => format!("{page}&key={}", guest_tokens::encode(order.secret)),
-        }
-    }
-
-    /// Composes the declined-payment e-mail. Returns `None` if the buyer has since paid for the same seats
-    /// another way.
-    async fn compose_declined_email(
-        &self,
-        texts: Texts,
-        order: &Order,
-        showing: &PerformanceDetails,
-        written_ms: u64,
-    ) -> Result<Option<EmailContent>, Problem> {
-        let Ok(to) = order.buyer.email.parse::<EmailAddress>() else { return Ok(None) };
-        if self.0.now_ms().saturating_sub(written_ms) < DECLINED_EMAIL_DELAY_MS {
-            return Err(Problem::not_found("order")
-                .detail("delaying the declined-payment e-mail in case the buyer pays another way"));
-        }
-        let ids = self.0.replica.snapshot()?.messages().orders(&to, usize::MAX).map_err(Failure::from)?;
-        // Another payment for the same seats cannot be older than their hold.
-        let is_candidate =
-            |id: &OrderId| id.partition() == order.id.partition() && id.millis() >= order.hold.millis();
-        let here = ids.into_iter().filter(is_candidate).collect();
-        let has_place = |paid: &Order| {
-            let mut places = paid.valid_tickets().map(|(_index, ticket)| ticket.place.place);
-            places.any(|place| order.tickets.iter().any(|ticket| ticket.place.place == place))
-        };
-        let has_paid = |paid: &Order| {
-            paid.performance == order.performance && has_email(&paid.buyer, &to) && has_place(paid)
-        };
-        if self.fetch_orders(here).await?.iter().any(has_paid) {
-            return Ok(None);
-        }
-        let page = format!("{}{}", self.0.shop_url(), selection_path(showing));
-        let words = OrderEmailContext { texts, order, showing, now_ms: self.0.now_ms(), bank: None }
-            .compose_notice(OrderNotice::Declined);
-        let action = Some((texts.t(wording("choose-seats-again", order.is_card_sale())).into_owned(), page));
-        let branding = Some(EmailBranding::for_seller(&self.0, texts, showing, Some(order)));
-        Ok(Some(EmailContent { action, branding, ..words }))
-    }
-
-    /// Builds the attachments for the buyer: the valid tickets and a calendar entry.
-    async fn buyer_attachments(&self, texts: Texts, order: &Order) -> Result<Vec<Attachment>, Problem> {
-        let named = (order.id.to_string(), self.booking_url(order));
-        self.render_attachments(texts, order, None, &buyer_credentials(order), named).await
-    }
-
-    /// Builds the PDF and calendar attachments for all tickets that `asker` holds, or for `only` one. Returns
-    /// none if the rules do not allow sending any of their codes.
-    pub(crate) async fn render_attachments(
-        &self,
-        texts: Texts,
-        order: &Order,
-        only: Option<u8>,
-        asker: &CallerCredentials,
-        named: (String, String),
-    ) -> Result<Vec<Attachment>, Problem> {
-        let may_send = |index: usize, party| order.permits(Action::Reprint, party, index, false).is_ok();
-        let has_code = match only {
-            Some(index) => may_send(usize::from(index), Party::Holder),
-            None => (0..order.tickets.len()).any(|index| may_send(index, Party::Buyer)),
-        };
-        if !has_code {
-            return Ok(Vec::new());
-        }
-        let printed =
-            ticket_pdf::render_tickets_pdf(&self.0, order, only, asker, PaperFormat::default(), texts)
-                .await?;
-        let Some(content) = printed else { return Ok(Vec::new()) };
-        let valid = order.valid_tickets();
-        let valid = valid.filter(|(index, _ticket)| only.is_none_or(|only| *index == usize::from(only)));
-        let entry = render_calendar_entry(&self.0, order, valid, named, &self.0.shop_url())?;
-        Ok(ticket_attachments(content, entry))
     }
 
     fn compose_password_reset(&self, texts: Texts, link: &AccountLink) -> EmailContent {
@@ -744,7 +519,10 @@ impl EmailContent {
             headline: title,
             paragraphs: Vec::new(),
             facts: Vec::new(),
-            tickets: None,
+            artwork: None,
+            dates: EmailDates::default(),
+            starts_with_dates: false,
+            tickets: Vec::new(),
             action: None,
             instead: None,
             receipt: None,
@@ -769,15 +547,18 @@ impl EmailContent {
             None => words.clone(),
         };
         let facts = self.facts.iter().map(fact).collect::<Vec<_>>().join("\n");
-        let mut body = self.paragraphs.clone();
-        body.insert(if self.tickets.is_some() { 0 } else { body.len() }, facts);
+        let mut body = [self.paragraphs.clone(), self.dates.plain_text()];
+        if self.starts_with_dates {
+            body.reverse();
+        }
         let action = self.action.iter().chain(&self.instead).map(|(words, link)| format!("{words}:\n{link}"));
         let parts = branding
             .test_notice
             .iter()
             .cloned()
             .chain([self.headline.clone()])
-            .chain(body)
+            .chain(body.concat())
+            .chain([facts])
             .chain(action)
             .chain(self.receipt.iter().map(|receipt| receipt.plain_text()))
             .chain([branding.plain_text(), format!("-- \n{}", self.foot)])

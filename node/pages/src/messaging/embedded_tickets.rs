@@ -1,21 +1,21 @@
-//! The QR codes in the body of a confirmation, with which a visitor gets in without opening a link or an attachment.
+//! The QR codes in the body of an e-mail, with which a visitor gets in without opening a link or an attachment.
 
 use marquee_http::Problem;
 use marquee_http::api::display_text::format_line_item;
-use marquee_ledger::Order;
+use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
 use marquee_mail::Attachment;
 use marquee_print::qr_code::QrMatrix;
-use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_texts::Texts;
 
-use crate::messaging::emails::MessageComposer;
+use super::email_dates::format_item;
+use super::emails::MessageComposer;
 
-/// A larger group has its tickets only in the PDF, because some of its codes could be mistaken for all of them.
-pub(super) const EMBEDDED_TICKETS_MAX: usize = 8;
+/// An e-mail with more codes shows none, because some of them could be mistaken for all.
+const EMBEDDED_TICKETS_MAX: usize = 8;
 
 pub(crate) struct EmbeddedTicket {
-    /// Set if the e-mail has tickets for several performances.
+    /// Set if the code is for a series, or if the e-mail has tickets for several performances.
     pub(super) performance: String,
     pub(super) seat: String,
     pub(super) kind: String,
@@ -23,53 +23,46 @@ pub(crate) struct EmbeddedTicket {
     pub(super) image: Attachment,
 }
 
-impl EmbeddedTicket {
-    /// Shows the seat's series barcode instead of the code of one performance.
-    pub(super) fn for_series(mut self, texts: Texts, barcode: &str) -> Result<Self, Problem> {
-        self.performance = texts.t("season-code").into_owned();
-        self.image.name.insert_str(0, "series.");
-        self.image.content = render_png(barcode)?;
-        Ok(self)
-    }
-}
-
 impl MessageComposer {
-    /// Returns the tickets whose codes `holder` may see, or `only` one of them.
-    pub(super) fn embedded_tickets(
+    /// Returns the codes that the pages show to `holder`, or `only` that of one ticket.
+    pub(super) async fn embedded_tickets(
         &self,
         texts: Texts,
-        order: &Order,
-        only: Option<u8>,
-        details: &PerformanceDetails,
+        view: &PurchaseDetails,
         holder: &CallerCredentials,
+        only: Option<u8>,
     ) -> Result<Vec<EmbeddedTicket>, Problem> {
-        let mut tickets = Vec::new();
-        if only.is_none() && order.valid_tickets().count() > EMBEDDED_TICKETS_MAX {
-            return Ok(tickets);
+        let mut codes = view.fetch_tickets(&self.0, holder).await?;
+        codes.retain(|code| only.is_none_or(|only| only == code.index));
+        if codes.len() > EMBEDDED_TICKETS_MAX {
+            return Ok(Vec::new());
         }
-        let hall = self.0.selling.seat_map(&details.performance)?;
-        for (index, ticket) in (0..).zip(&order.tickets) {
-            if only.is_some_and(|only| only != index) {
-                continue;
-            }
-            let Some(code) = self.0.selling.ticket_code(order, index, &details.performance, holder) else {
-                continue;
+        codes.sort_by_key(|code| !code.is_series);
+        let has_single_codes = codes.iter().any(|code| !code.is_series);
+        let mut tickets = Vec::new();
+        for code in codes {
+            let item = &view.items[code.items[0]];
+            let PurchaseItem { order, performance: details, .. } = item;
+            let ticket = &order.tickets[usize::from(code.index)];
+            let hall = self.0.selling.seat_map(&details.performance)?;
+            let line = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
+            let performance = if code.is_series {
+                texts
+                    .t(if has_single_codes { "email-series-code-partial" } else { "season-code" })
+                    .into_owned()
+            } else if view.items.len() > 1 {
+                format_item(texts, item)
+            } else {
+                String::new()
             };
             let image = Attachment {
                 // A content id must be unique, or a mail client may show the image of an earlier e-mail.
-                name: format!("{}.{}@tickets.invalid", order.id.ticket(index), ticket.serial),
+                name: format!("{}.{}@tickets.invalid", order.id.ticket(code.index), ticket.serial),
                 media_type: "image/png",
-                content: render_png(&code)?,
+                content: render_png(&code.code)?,
             };
-            let item = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
-            let alt = texts.with("printed-code", "place", &item.place);
-            tickets.push(EmbeddedTicket {
-                performance: String::new(),
-                seat: item.place,
-                kind: item.kind,
-                alt,
-                image,
-            });
+            let alt = texts.with("printed-code", "place", &line.place);
+            tickets.push(EmbeddedTicket { performance, seat: line.place, kind: line.kind, alt, image });
         }
         Ok(tickets)
     }

@@ -1,8 +1,8 @@
 //! The content of e-mails, SMS and push messages, and the pages for choosing which to receive.
 
-mod basket_emails;
 mod card_refunds;
 mod email_branding;
+mod email_dates;
 pub mod emails;
 mod embedded_tickets;
 pub(crate) mod notifications;
@@ -11,8 +11,10 @@ pub(crate) mod order_emails;
 pub(crate) mod payment_alerts;
 pub(crate) mod payment_link;
 pub(crate) mod preferences;
+mod purchase_emails;
 pub(crate) mod receipt;
 pub(crate) mod refund_text;
+mod remaining_dates;
 mod renewal_emails;
 pub(crate) mod sms_and_push;
 mod split_refunds;

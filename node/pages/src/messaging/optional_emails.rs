@@ -1,10 +1,11 @@
 //! Optional e-mails: reminders, organizer announcements, updates for followers, and waitlist notifications.
 //! Each has an unsubscribe link that works without signing in.
 
-use marquee_http::api::display_text::{distinct_hall_name, format_seat, format_venue};
+use marquee_http::api::display_text::format_venue;
 use marquee_http::api::start_text::{format_program_day, format_start};
 use marquee_http::messaging::notification_text::render_performance_line;
-use marquee_http::{Problem, selling::guest_tokens};
+use marquee_http::selling::purchase_details::PurchaseDetails;
+use marquee_http::{App, Problem, selling::guest_tokens};
 use marquee_ledger::order::Ticket;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Order, OrganizationId, PerformanceId};
@@ -18,7 +19,9 @@ use marquee_state::messages::{
 use marquee_texts::Texts;
 
 use crate::messaging::email_branding::EmailBranding;
-use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
+use crate::messaging::email_dates::{DatesPurpose, EmailDates};
+use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer, buyer_credentials};
+use crate::messaging::transfer_emails::holder_credentials;
 
 impl MessageComposer {
     /// Composes an optional e-mail. Returns `None` if it is no longer relevant.
@@ -121,12 +124,17 @@ impl MessageComposer {
             () => "notification-reminder",
         };
         let title = texts.with(key, "title", &page_context.showing.event.facts.title);
-        let doors = schedule.doors_at_ms.map(|at_ms| {
-            let at = texts.format_time(at_ms, &page_context.showing.zone, 0).time;
-            texts.with("letter-doors", "time", at)
-        });
-        let words = texts.t("letter-reminder-words").into_owned();
-        Ok(Some(page_context.into_email_content(texts, title, doors.into_iter().chain([words]).collect())))
+        let order = &page_context.view.leading_item().order;
+        let given = held.given.and_then(|index| order.tickets.get(usize::from(index)));
+        let holder = given.map_or_else(|| Some(buyer_credentials(order)), holder_credentials);
+        let Some(holder) = holder else { return Ok(None) };
+        let tickets = self.embedded_tickets(texts, &page_context.view, &holder, held.given).await?;
+        Ok(Some(EmailContent {
+            paragraphs: vec![texts.t("letter-reminder-words").into_owned()],
+            starts_with_dates: true,
+            tickets,
+            ..page_context.into_email_content(&self.0, texts, title, DatesPurpose::Visit)
+        }))
     }
 
     async fn compose_announcement(
@@ -148,7 +156,8 @@ impl MessageComposer {
         let title = texts.with("letter-announcement", "title", &page_context.showing.event.facts.title);
         let said = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned);
         let paragraphs = std::iter::once(texts.t("letter-announcement-words").into_owned()).chain(said);
-        let mut content = page_context.into_email_content(texts, title, paragraphs.collect());
+        let mut content = page_context.into_email_content(&self.0, texts, title, DatesPurpose::Change);
+        content.paragraphs = paragraphs.collect();
         if is_cancelled {
             content.action = None;
             content.foot = texts.t("letter-former-holder-foot").into_owned();
@@ -244,7 +253,6 @@ impl MessageComposer {
         let unknown = || Problem::not_found("order");
         let order = self.fetch_order_for(draft, held.order).await?;
         let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
-        let hall = self.0.selling.seat_map(&showing.performance)?;
         let is_theirs = |(index, ticket): &(usize, &Ticket)| match held.given {
             None if to_buyer => has_email(&order.buyer, to),
             Some(given) => *index == usize::from(given),
@@ -260,11 +268,11 @@ impl MessageComposer {
             .filter(|(index, _ticket)| counts(&order, *index))
             .filter(is_theirs)
             .filter(has);
-        let places: Vec<String> =
-            places.map(|(_index, ticket)| format_seat(texts, &hall, ticket.place.place)).collect();
+        let tickets: Vec<usize> = places.map(|(index, _ticket)| index).collect();
+        let view = self.holder_view(texts, &order, &tickets)?;
         let page = self.holder_url(&order, held);
         let branding = EmailBranding::for_seller(&self.0, texts, &showing, Some(&order));
-        Ok((!places.is_empty()).then_some(AttendanceDetails { showing, places, page, branding }))
+        Ok((!tickets.is_empty()).then_some(AttendanceDetails { showing, view, page, branding }))
     }
 
     fn holder_url(&self, order: &Order, held: &HeldTickets) -> String {
@@ -288,7 +296,7 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// The performance a ticket holder is attending, and their seats.
 struct AttendanceDetails {
     showing: PerformanceDetails,
-    places: Vec<String>,
+    view: PurchaseDetails,
     page: String,
     branding: EmailBranding,
 }
@@ -298,14 +306,16 @@ impl AttendanceDetails {
         self.showing.performance.status == PerformanceStatus::Cancelled
     }
 
-    fn into_email_content(self, texts: Texts, title: String, paragraphs: Vec<String>) -> EmailContent {
-        let Self { showing, places, page, branding } = self;
-        let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
-        let (hall, venue) = (distinct_hall_name(&showing), format_venue(&showing));
-        let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
+    fn into_email_content(
+        self,
+        app: &App,
+        texts: Texts,
+        title: String,
+        purpose: DatesPurpose,
+    ) -> EmailContent {
+        let Self { view, page, branding, .. } = self;
         EmailContent {
-            paragraphs,
-            facts: [starts, place].into_iter().chain(places).map(EmailListItem::from).collect(),
+            dates: EmailDates::new(app, texts, &view, purpose),
             action: Some((texts.t("letter-see-tickets").into_owned(), page)),
             branding: Some(branding),
             foot: texts.t("letter-holder-foot").into_owned(),

@@ -1,11 +1,10 @@
 //! The subject and text of e-mails to buyers and ticket holders.
 
-use marquee_formats::calendar::format_street_address;
-use marquee_http::api::display_text::{
-    distinct_hall_name, format_door_time, format_order_refund_terms, format_venue,
-};
+use marquee_http::App;
+use marquee_http::api::display_text::format_order_refund_terms;
 use marquee_http::api::start_text::format_start;
 use marquee_http::messaging::notification_text::{describe_venue_change, kind_and_title_key};
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::documents::BankDetails;
@@ -13,11 +12,11 @@ use marquee_ledger::order::RefundStatus;
 use marquee_ledger::rules::{Action, Party, Prohibition};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order};
-use marquee_services::selling::PerformanceDetails;
 use marquee_state::messages::RefundAlert;
 use marquee_texts::Texts;
 
-use crate::messaging::emails::{EmailContent, EmailListItem};
+use crate::messaging::email_dates::{DatesPurpose, EmailDates, format_item};
+use crate::messaging::emails::EmailContent;
 use crate::messaging::refund_text::{
     describe_cancellation, describe_exchange, describe_owed_transfer, describe_refund,
     describe_transfer_request,
@@ -28,55 +27,89 @@ const FIRST_REQUEST_MS: u64 = 3_600_000;
 
 /// Context for composing an e-mail about an order.
 pub(crate) struct OrderEmailContext<'s> {
+    pub(crate) app: &'s App,
     pub(crate) texts: Texts,
+    /// The order that the notice is addressed to. It has the notice's payment or refund.
     pub(crate) order: &'s Order,
-    pub(crate) showing: &'s PerformanceDetails,
-    pub(crate) now_ms: u64,
+    /// Everything that the recipient may see.
+    pub(crate) purchase: &'s PurchaseDetails,
+    /// The items that the e-mail is about.
+    pub(crate) about: &'s PurchaseDetails,
     /// The seller's account, for a request to pay by bank transfer.
     pub(crate) bank: Option<&'s BankDetails>,
 }
 
 impl OrderEmailContext<'_> {
     pub(crate) fn compose_notice(&self, notice: OrderNotice) -> EmailContent {
-        let Self { texts, showing, .. } = *self;
+        let purpose = match notice {
+            OrderNotice::Booked
+            | OrderNotice::Exchanged
+            | OrderNotice::Reissued
+            | OrderNotice::Ticket { what: TicketNotice::Accepted | TicketNotice::ValidAgain, .. } => {
+                DatesPurpose::Visit
+            }
+            OrderNotice::Cancelled { .. } | OrderNotice::ChargedBack => DatesPurpose::Cancellation,
+            OrderNotice::Unfulfilled
+            | OrderNotice::Refunded { .. }
+            | OrderNotice::RefundFailed { .. }
+            | OrderNotice::RefundSent { .. }
+            | OrderNotice::Moved { .. }
+            | OrderNotice::VenueChanged(_)
+            | OrderNotice::Declined
+            | OrderNotice::PaymentDue
+            | OrderNotice::Expired
+            | OrderNotice::Ticket { .. } => DatesPurpose::Change,
+        };
+        EmailContent {
+            paragraphs: self.paragraphs(notice),
+            dates: EmailDates::new(self.app, self.texts, self.about, purpose),
+            starts_with_dates: purpose == DatesPurpose::Visit
+                && self.has_dates()
+                && !has_blocked_tickets(self.order),
+            ..EmailContent::with_title(self.texts, self.subject(notice))
+        }
+    }
+
+    /// Returns a text about tickets, or its counterpart if the e-mail is only about gift cards and passes.
+    pub(crate) fn translate(&self, key: &str) -> String {
+        self.texts.t(wording(key, !self.has_dates())).into_owned()
+    }
+
+    fn has_dates(&self) -> bool {
+        self.about.items.iter().any(|item| item.date.is_some())
+    }
+
+    fn subject(&self, notice: OrderNotice) -> String {
+        let Self { texts, order, about, .. } = *self;
+        if let (OrderNotice::Booked, Some(name)) = (notice, &about.package) {
+            return texts.with("season-email", "name", name);
+        }
+        let item = about.leading_item();
+        let is_one_item = about.items.len() == 1;
         let is_partial_return = matches!(notice, OrderNotice::Cancelled { .. })
-            && showing.performance.status != PerformanceStatus::Cancelled
-            && self.order.valid_tickets().next().is_some();
-        let is_reminder = self.now_ms.saturating_sub(self.order.placed_at_ms) > FIRST_REQUEST_MS
-            || self.order.invoice_payments() > 0;
+            && is_one_item
+            && item.performance.performance.status != PerformanceStatus::Cancelled
+            && order.valid_tickets().next().is_some();
+        let is_reminder = self.app.now_ms().saturating_sub(order.placed_at_ms) > FIRST_REQUEST_MS
+            || order.invoice_payments() > 0;
         let key = if is_partial_return {
             "confirmation-booking-updated"
         } else if notice == OrderNotice::PaymentDue && is_reminder {
             "email-payment-reminder"
         } else {
-            wording(kind_and_title_key(notice, Some(showing)).1, showing.is_undated())
+            let performance = is_one_item.then_some(&item.performance);
+            wording(kind_and_title_key(notice, performance).1, !self.has_dates())
         };
-        let starts = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0);
-        let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
-        let place = if hall.is_empty() { venue } else { format!("{hall}, {venue}") };
-        let mut facts = if showing.is_undated() { vec![place] } else { vec![starts.text, place] };
-        if matches!(
-            notice,
-            OrderNotice::Booked
-                | OrderNotice::Exchanged
-                | OrderNotice::Reissued
-                | OrderNotice::Ticket { what: TicketNotice::Accepted, .. }
-        ) {
-            facts.push(format_street_address(&showing.venue.facts));
-            facts.extend(format_door_time(texts, showing));
-        }
-        EmailContent {
-            paragraphs: self.paragraphs(notice),
-            facts: facts.into_iter().map(EmailListItem::from).collect(),
-            ..EmailContent::with_title(texts, texts.with(key, "title", &showing.event.facts.title))
-        }
+        texts.with(key, "title", if is_one_item { &item.performance.event.facts.title } else { &about.title })
     }
 
     fn paragraphs(&self, notice: OrderNotice) -> Vec<String> {
-        let Self { texts, order, showing, now_ms, bank } = *self;
+        let Self { texts, order, bank, .. } = *self;
+        let showing = &self.about.leading_item().performance;
+        let now_ms = self.app.now_ms();
         let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
-        let translate = |key: &str| texts.t(wording(key, order.is_card_sale())).into_owned();
-        let is_blocked = has_blocked_tickets(order);
+        let translate = |key: &str| self.translate(key);
+        let is_blocked = self.about.items.iter().any(|item| has_blocked_tickets(&item.order));
         let unless_blocked = |key: &str| translate(if is_blocked { "letter-blocked-words" } else { key });
         let moved = |from_ms: u64| {
             let moved = texts.with("letter-moved-words", "before", when(from_ms).text);
@@ -100,7 +133,11 @@ impl OrderEmailContext<'_> {
                 std::iter::once(translate("letter-unfulfilled-words")).chain(exchange).collect()
             }
             OrderNotice::Exchanged => {
-                let mut paragraphs = describe_exchange(texts, order);
+                let replaced =
+                    order.replacement().and_then(|replacement| self.purchase.item(replacement.order));
+                let mut paragraphs =
+                    describe_exchange(texts, order, replaced.map(|item| format_item(texts, item)));
+                paragraphs.extend(self.about.package.is_some().then(|| translate("email-exchanged-codes")));
                 paragraphs.push(unless_blocked("letter-booked-words"));
                 paragraphs.push(format_order_refund_terms(texts, order, when, now_ms));
                 paragraphs
@@ -171,17 +208,20 @@ impl OrderEmailContext<'_> {
         }
     }
 
-    /// Returns the name of a transfer's sender. Names are user input and mail clients linkify URLs, so a name
-    /// that looks like a URL or e-mail address is replaced.
     fn transfer_sender_name(&self, ticket: u8) -> String {
         let giver = self.order.tickets.get(usize::from(ticket)).map(|given| &self.order.holder(given).name);
-        let is_name = |name: &&String| {
-            !name.is_empty()
-                && !name.contains(['/', '@', ':'])
-                && name.split('.').skip(1).all(|rest| rest.is_empty() || rest.starts_with(' '))
-        };
-        giver.filter(is_name).map_or_else(|| self.texts.t("somebody").into_owned(), Clone::clone)
+        giver
+            .filter(|name| is_plain_name(name))
+            .map_or_else(|| self.texts.t("somebody").into_owned(), Clone::clone)
     }
+}
+
+/// Returns whether an e-mail may show a name. Names are user input and mail clients linkify URLs, so a name must not look
+/// like a URL or an e-mail address.
+pub(super) fn is_plain_name(name: &str) -> bool {
+    !name.is_empty()
+        && !name.contains(['/', '@', ':'])
+        && name.split('.').skip(1).all(|rest| rest.is_empty() || rest.starts_with(' '))
 }
 
 /// Returns whether a dispute keeps the order's valid tickets from admitting.

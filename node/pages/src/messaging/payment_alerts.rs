@@ -36,7 +36,7 @@ impl MessageComposer {
             GatewayRefundState::Refunded | GatewayRefundState::RefundFailed => return Ok(None),
         };
         let mut paragraphs = vec![texts.with(words, "amount", texts.money(dispute.amount, order.currency))];
-        let purchase = self.fetch_purchase(id).await?;
+        let purchase = self.fetch_records(id).await?.and_then(|records| records.state);
         paragraphs.extend(describe_dispute_effects(texts, &order, purchase.as_ref()));
         if act == GatewayRefundState::Disputed {
             paragraphs.push(texts.t("letter-disputed-answer").into_owned());

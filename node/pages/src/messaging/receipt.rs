@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
-use marquee_ledger::Order;
+use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
+use marquee_http::{App, Problem};
 use marquee_ledger::pricing::LineKind;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
@@ -14,6 +14,7 @@ use marquee_state::levels;
 use marquee_texts::Texts;
 
 use crate::messaging::emails::MessageComposer;
+use crate::messaging::purchase_emails::main_order;
 use crate::selling::booking::describe_payment;
 use crate::selling::order_summary::{OrderSummary, SummaryRow};
 use crate::selling::purchase_dates::merge_terms;
@@ -58,37 +59,35 @@ impl EmailReceipt {
 }
 
 impl MessageComposer {
+    /// Returns `None` after an exchange, because the order as it was placed no longer matches the tickets.
     pub(crate) fn receipt(
         &self,
         texts: Texts,
-        order: &Order,
-        showing: &PerformanceDetails,
-        paid_together: &[Order],
-    ) -> Result<EmailReceipt, Problem> {
-        let summary = OrderSummary::for_orders(
-            texts,
-            paid_together,
-            order.currency,
-            &self.0.selling.tax_descriptions(showing),
-        );
+        purchase: &PurchaseDetails,
+    ) -> Result<Option<EmailReceipt>, Problem> {
+        let order = main_order(purchase);
+        if purchase.items.len() > 1 && purchase.items.iter().any(|item| item.order.replacement().is_some()) {
+            return Ok(None);
+        }
+        let leading = purchase.leading_item();
+        let taxes = self.0.selling.tax_descriptions(&leading.performance);
+        let summary = OrderSummary::for_orders(texts, &purchase.orders(), order.currency, &taxes);
         let mut rows = Vec::new();
         let mut terms = Vec::new();
-        for part in paid_together {
-            let details = self.details_of(part)?;
-            let hall = self.0.selling.seat_map(&details.performance)?;
-            let title = if paid_together.len() > 1 && !part.is_card_sale() {
-                format!("{}: ", details.event.facts.title)
-            } else {
-                String::new()
-            };
-            for row in ticket_rows(texts, part, &details, &hall) {
-                rows.push(SummaryRow { label: format!("{title}{}", row.label), ..row });
+        for item in &purchase.items {
+            let hall = self.0.selling.seat_map(&item.performance.performance)?;
+            let title = &item.performance.event.facts.title;
+            for mut row in ticket_rows(texts, item, &hall) {
+                if purchase.items.len() > 1 && item.date.is_some() {
+                    row.label = format!("{title}: {}", row.label);
+                }
+                rows.push(row);
             }
-            if !part.is_card_sale() {
-                let when = |at_ms| texts.format_time(at_ms, &details.zone, 0);
+            if item.date.is_some() {
+                let when = |at_ms| texts.format_time(at_ms, &item.performance.zone, 0);
                 terms.push((
-                    details.event.facts.title.clone(),
-                    format_order_refund_terms(texts, part, when, self.0.now_ms()),
+                    title.clone(),
+                    format_order_refund_terms(texts, &item.order, when, self.0.now_ms()),
                 ));
             }
         }
@@ -100,8 +99,8 @@ impl MessageComposer {
         notes.extend(merge_terms(terms));
         let has_document =
             self.0.replica.feature_level() >= levels::ORDER_LINES && order.can_have_documents();
-        Ok(EmailReceipt {
-            artwork: (!showing.is_undated()).then(|| self.artwork(showing)),
+        Ok(Some(EmailReceipt {
+            artwork: leading.date.is_some().then(|| EmailArtwork::new(&self.0, &leading.performance)),
             heading: texts.t("confirmation-receipt").into_owned(),
             rows,
             total: SummaryRow { label: texts.t("total").into_owned(), amount: summary.total },
@@ -113,39 +112,38 @@ impl MessageComposer {
                     format!("{}#documents", self.booking_url(order)),
                 )
             }),
-        })
+        }))
     }
+}
 
+impl EmailArtwork {
     /// Selects the uploaded poster or hero image, or else the event's generated link preview.
-    fn artwork(&self, showing: &PerformanceDetails) -> EmailArtwork {
-        let (origin, event) = (self.0.shop_url(), &showing.event);
+    pub(super) fn new(app: &App, showing: &PerformanceDetails) -> Self {
+        let (origin, event) = (app.shop_url(), &showing.event);
         let with_role = |role: ImageRole| event.showcase.pictures.iter().find(|image| image.role == role);
         let Some(image) = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero)) else {
             let url = format!("{origin}/events/{}/picture.png", event.id);
-            return EmailArtwork { url, alt: event.facts.title.clone(), width: BANNER_WIDTH };
+            return Self { url, alt: event.facts.title.clone(), width: BANNER_WIDTH };
         };
         let width = if image.height > image.width { POSTER_WIDTH } else { BANNER_WIDTH };
         // High-density screens need twice the displayed width.
         let served = if image.width > width { width * 2 } else { POSTER_WIDTH };
         let alt = if image.alt.is_empty() { &event.facts.title } else { &image.alt };
-        EmailArtwork {
-            url: format!("{origin}/pictures/{}/{served}.jpg", image.hash),
-            alt: alt.clone(),
-            width,
-        }
+        Self { url: format!("{origin}/pictures/{}/{served}.jpg", image.hash), alt: alt.clone(), width }
     }
 }
 
 /// Returns a row for each ticket type and price, before discounts.
-fn ticket_rows(texts: Texts, order: &Order, showing: &PerformanceDetails, hall: &HallMap) -> Vec<SummaryRow> {
+fn ticket_rows(texts: Texts, item: &PurchaseItem, hall: &HallMap) -> Vec<SummaryRow> {
+    let order = &item.order;
     let mut counts: BTreeMap<(Reverse<i64>, String), i64> = BTreeMap::new();
     for (index, ticket) in order.tickets.iter().enumerate() {
         let mut lines = order.lines().iter();
         let line =
             lines.find(|line| matches!(line.kind, LineKind::Ticket(_)) && line.ticket() == Some(index));
         let price = ticket.place.price + line.map_or(0, |line| line.discount);
-        let item = format_line_item(texts, hall, &showing.performance.sale, &ticket.place);
-        let kind = if order.is_card_sale() { item.place } else { item.kind };
+        let labels = format_line_item(texts, hall, &item.performance.performance.sale, &ticket.place);
+        let kind = if item.date.is_some() { labels.kind } else { labels.place };
         *counts.entry((Reverse(price), kind)).or_default() += 1;
     }
     let rows = counts.into_iter().map(|((Reverse(price), kind), count)| SummaryRow {

@@ -44,11 +44,18 @@ pub(crate) fn describe_owed_transfer(texts: Texts, order: &Order) -> Option<Stri
     (owed > 0).then(|| texts.with("letter-refund-transfer", "amount", texts.money(owed, order.currency)))
 }
 
-/// Describes to the buyer which tickets an order replaces, and what was charged or refunded for it.
-pub(crate) fn describe_exchange(texts: Texts, order: &Order) -> Vec<String> {
+/// Describes to the buyer which tickets an order replaces, and what was charged or refunded for it. `replaced` names
+/// the performance of those tickets, if the reader may see their order.
+pub(crate) fn describe_exchange(texts: Texts, order: &Order, replaced: Option<String>) -> Vec<String> {
     let Some(replacement) = order.replacement() else { return Vec::new() };
-    let number = marquee_ledger::BookingNumber::from(replacement.order).to_string();
-    let mut paragraphs = vec![texts.with("email-exchanged-words", "number", number)];
+    let mut paragraphs = vec![match replaced {
+        Some(performance) => texts.with("email-exchanged-from", "performance", performance),
+        None => texts.with(
+            "email-exchanged-words",
+            "number",
+            marquee_ledger::BookingNumber::from(replacement.order),
+        ),
+    }];
     let amounts = [
         ("email-exchange-paid", order.amount_due()),
         ("cards-exchange-paid", order.paid_by_cards()),
@@ -66,9 +73,19 @@ pub(crate) fn describe_exchange(texts: Texts, order: &Order) -> Vec<String> {
 
 /// Describes to the buyer whether and how a refund reaches them. Returns `None` for a dispute or a write-off.
 pub(crate) fn describe_refund(texts: Texts, order: &Order, id: RefundId) -> Option<String> {
+    describe_refund_with_amount(texts, order, id, order.refunds.get(usize::from(id.0))?.amount)
+}
+
+/// Like [`describe_refund`], for the sum of several refunds that are paid like this one.
+pub(super) fn describe_refund_with_amount(
+    texts: Texts,
+    order: &Order,
+    id: RefundId,
+    amount: i64,
+) -> Option<String> {
     use GatewayRefundState::{DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded};
     let refund = order.refunds.get(usize::from(id.0))?;
-    let amount = texts.money(refund.amount, order.currency);
+    let amount = texts.money(amount, order.currency);
     // Below feature level 9, an invoice was recorded as paid whether or not it was.
     let may_be_unpaid = order.choice.method == INVOICE_METHOD && order.sold_by().is_none();
     let is_paid_at_till = order.remarks().any(|(_at_ms, remark)| {

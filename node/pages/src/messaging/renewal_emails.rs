@@ -1,6 +1,8 @@
 //! The invitation to renew a season ticket, and its reminder.
 
 use marquee_cluster::queries::packages::RenewalsQuery;
+use marquee_http::api::display_text::{format_venue, title_with_formats};
+use marquee_http::api::start_text::format_start;
 use marquee_http::{App, Problem};
 use marquee_ledger::{PackageId, RenewalId, RequestKey};
 use marquee_services::quotas::Quotas;
@@ -10,9 +12,12 @@ use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
 use crate::messaging::email_branding::EmailBranding;
-use crate::messaging::emails::{EmailContent, EmailListItem};
-use crate::selling::packages::ShopPackage;
+use crate::messaging::email_dates::{DateBlock, EmailDates};
+use crate::messaging::emails::EmailContent;
+use crate::messaging::order_emails::is_plain_name;
+use crate::messaging::receipt::EmailArtwork;
 use crate::selling::packages::renewal::{RenewalOffer, renewal_path};
+use crate::selling::packages::{ShopPackage, highest_order_fees};
 
 /// Returns `None` if the renewal has ended or was erased. While the series has no public performance, an error
 /// postpones the e-mail.
@@ -42,13 +47,12 @@ pub(super) async fn compose_renewal(
     let quotas = Quotas::for_renewal_delivery(app, offer.package.offer.package.seller, &draft.to);
     quotas.count(Some(RequestKey { id: draft.id.0, body: 0 })).await?;
 
-    let mut paragraphs = vec![offer.deadline(texts)];
+    let greeting = match offer.renewal.buyer.name.as_str() {
+        name if is_plain_name(name) => texts.with("email-greeting", "name", name),
+        _other => texts.t("email-greeting-unnamed").into_owned(),
+    };
+    let mut paragraphs = vec![greeting, offer.deadline(texts)];
     paragraphs.extend(offer.renewal.has_conflicts().then(|| texts.t("renewal-conflict").into_owned()));
-    let seats = offer.seats(app, texts)?;
-    let kept = seats.iter().filter_map(|seat| {
-        let price = seat.types.iter().find(|option| option.is_chosen)?;
-        Some(format!("{} · {}", seat.label, price.label))
-    });
     let mut branding = EmailBranding::for_seller(app, texts, &offer.package.dates[0], None);
     branding.test_notice = app.is_test_mode().then(|| texts.t("test-mode-sale").into_owned());
     let url = format!("{}{}", app.shop_url(), renewal_path(&offer.renewal));
@@ -56,11 +60,42 @@ pub(super) async fn compose_renewal(
     let subject = if is_reminder { "renewal-email-reminder" } else { "renewal-email" };
     Ok(Some(EmailContent {
         paragraphs,
-        facts: kept.chain(offer.package.program(texts)).map(EmailListItem::from).collect(),
+        artwork: Some(EmailArtwork::new(app, &offer.package.dates[0])),
+        dates: list_dates(app, texts, &offer)?,
         action: Some((texts.t("renewal-title").into_owned(), format!("{url}&pay=yes"))),
         instead: Some((texts.t("renewal-email-change").into_owned(), url)),
         branding: Some(branding),
         foot: texts.t("renewal-email-foot").into_owned(),
         ..EmailContent::with_title(texts, texts.with(subject, "name", offer.package.name()))
     }))
+}
+
+/// Lists the kept seats with their total, and the new season's dates.
+fn list_dates(app: &App, texts: Texts, offer: &RenewalOffer) -> Result<EmailDates, Problem> {
+    let package = &offer.package;
+    let mut header = Vec::new();
+    let mut total = 0;
+    for seat in offer.seats(app, texts)? {
+        let Some(price) = seat.types.iter().find(|option| option.is_chosen) else { continue };
+        header.push(format!("{} · {}", seat.label, price.label));
+        total += price.amount;
+    }
+    if !header.is_empty() {
+        let fees = highest_order_fees(texts, &package.dates);
+        let label = texts.t(if fees.is_some() { "email-total-before-fee" } else { "total" });
+        header.push(format!("{label}: {}", texts.money(total, package.offer.package.currency)));
+        header.extend(fees);
+    }
+    let blocks = package.dates.iter().map(|date| DateBlock {
+        heading: format_start(texts, date.performance.schedule.starts_at_ms, &date.zone, 0).text,
+        lines: vec![title_with_formats(texts, date)],
+        note: None,
+    });
+    Ok(EmailDates {
+        heading: Some(package.name()),
+        header,
+        blocks: blocks.collect(),
+        notes: Vec::new(),
+        footer: vec![format_venue(&package.dates[0])],
+    })
 }

@@ -26,7 +26,7 @@ pub(super) fn describe_other_refunds(
     order: &Order,
     notice: OrderNotice,
     orders: &[Order],
-    cards: &CardRefundTexts,
+    cards: &CardRefundTexts<'_>,
 ) -> Vec<String> {
     let refund = if let OrderNotice::Cancelled { refund } = notice {
         refund
@@ -48,8 +48,10 @@ pub(super) fn describe_other_refunds(
         let Some(text) = cards.get(payer.id, id).or_else(|| describe_refund(texts, payer, id)) else {
             continue;
         };
-        let source = texts.with("email-refund-source", "number", BookingNumber::from(payer.id).to_string());
-        paragraphs.push(format!("{source} {text}"));
+        // A date of a basket has no payment of its own to tell apart from this one.
+        let source = (payer.id != order.payer_id() || own.is_some())
+            .then(|| texts.with("email-refund-source", "number", BookingNumber::from(payer.id).to_string()));
+        paragraphs.push(source.into_iter().chain([text]).collect::<Vec<_>>().join(" "));
         amounts.push(refund.amount);
     }
     if amounts.len() > 1 {
@@ -67,7 +69,7 @@ pub(super) fn is_stated_elsewhere(
     payer: &Order,
     notice: OrderNotice,
     orders: &[Order],
-    cards: &CardRefundTexts,
+    cards: &CardRefundTexts<'_>,
 ) -> bool {
     let OrderNotice::Refunded { refund } = notice else { return false };
     is_for_other_order(payer, refund, orders)
@@ -80,7 +82,7 @@ fn card_parts(
     order: &Order,
     id: RefundId,
     orders: &[Order],
-    cards: &CardRefundTexts,
+    cards: &CardRefundTexts<'_>,
 ) -> Option<(RefundId, Vec<RefundId>)> {
     let at_ms = order.refunds.get(usize::from(id.0))?.requested_at_ms;
     let (mut parts, money): (Vec<RefundId>, Vec<RefundId>) = (0..=u16::MAX)

@@ -1,19 +1,23 @@
 //! E-mails to the recipient or holder of a transferred ticket. They reveal nothing else about the booking.
 
 use marquee_http::api::display_text::format_seat;
+use marquee_http::selling::purchase_details::PurchaseDetails;
+use marquee_http::selling::ticket_pdf::render_tickets_pdf;
 use marquee_http::{Problem, selling::bookings, selling::guest_tokens};
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::order::{Ticket, TicketStatus, TicketTransfer};
 use marquee_ledger::{Order, TicketId};
 use marquee_mail::Attachment;
+use marquee_print::ticket::PaperFormat;
 use marquee_services::selling::permissions::{CallerCredentials, transfer_token};
 use marquee_state::accounts::{EmailAddress, Roles};
 use marquee_state::messages::{Message, has_email};
 use marquee_texts::Texts;
 
 use crate::messaging::email_branding::EmailBranding;
-use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer};
+use crate::messaging::emails::{EmailContent, EmailListItem, MessageComposer, ticket_attachments};
 use crate::messaging::order_emails::{OrderEmailContext, has_blocked_tickets};
+use crate::selling::downloads::render_calendar_entry;
 
 /// Returns the valid tickets of an order that were transferred to an e-mail address.
 pub(crate) fn tickets_transferred_to<'o>(
@@ -38,28 +42,30 @@ impl MessageComposer {
         let index = id.index().ok_or_else(unknown)?;
         let order = self.fetch_order_for(&message.draft, id.order()).await?;
         let ticket = order.tickets.get(usize::from(index)).ok_or_else(unknown)?;
-        let showing = self.0.selling.performance_details_or_draft(order.performance).ok_or_else(unknown)?;
+        let view = self.holder_view(texts, &order, &[usize::from(index)])?;
+        let showing = &view.leading_item().performance;
         let to = &message.draft.to;
         if !notice_applies_to(&order, ticket, what, to) {
             return Ok(None);
         }
         if let TicketNotice::Moved { from_ms } = what
-            && !self.is_rescheduled(&showing, from_ms, message.written_ms)?
+            && !self.is_rescheduled(showing, from_ms, message.written_ms)?
         {
             return Ok(None);
         }
         let hall = self.0.selling.seat_map(&showing.performance)?;
         let notice = OrderNotice::Ticket { ticket: index, what };
-        self.require_venue_change(&showing, notice, message.written_ms)?;
-        let mut words = OrderEmailContext {
+        self.require_venue_change(showing, notice, message.written_ms)?;
+        let context = OrderEmailContext {
+            app: &self.0,
             texts,
             order: &order,
-            showing: &showing,
-            now_ms: self.0.now_ms(),
+            purchase: &view,
+            about: &view,
             bank: None,
-        }
-        .compose_notice(notice);
-        words.branding = Some(EmailBranding::for_seller(&self.0, texts, &showing, Some(&order)));
+        };
+        let mut words = context.compose_notice(notice);
+        words.branding = Some(EmailBranding::for_seller(&self.0, texts, showing, Some(&order)));
         let place = |ticket: &Ticket| format_seat(texts, &hall, ticket.place.place);
         let see = || texts.t("letter-see-tickets").into_owned();
         let mut papers = Vec::new();
@@ -67,26 +73,25 @@ impl MessageComposer {
             TicketNotice::Offered => {
                 let Some(token) = transfer_token(&order, index) else { return Ok(None) };
                 let link = bookings::ticket_link(id, &guest_tokens::encode(token));
-                words.facts.push(place(ticket).into());
                 words.action =
                     Some((texts.t("accept-ticket").into_owned(), format!("{}{link}", self.0.shop_url())));
                 words.foot = texts.t("letter-offered-foot").into_owned();
                 return Ok(Some((words, papers)));
             }
-            TicketNotice::Cancelled | TicketNotice::Blocked => words.facts.push(place(ticket).into()),
+            TicketNotice::Cancelled | TicketNotice::Blocked => {}
             TicketNotice::Accepted | TicketNotice::ValidAgain => {
-                words.facts.push(place(ticket).into());
                 papers = self.transfer_attachments(texts, &order, index).await?;
                 if !papers.is_empty()
                     && let Some(holder) = holder_credentials(ticket)
                 {
-                    words.tickets =
-                        Some(self.embedded_tickets(texts, &order, Some(index), &showing, &holder)?);
+                    words.tickets = self.embedded_tickets(texts, &view, &holder, Some(index)).await?;
                 }
             }
             // A recipient gets only one e-mail per change, so include every ticket that was transferred to
             // them.
             TicketNotice::Moved { .. } | TicketNotice::VenueChanged(_) => {
+                // The seats are listed with their links instead.
+                words.dates.blocks[0].lines.clear();
                 for (index, _gift) in tickets_transferred_to(&order, to) {
                     let words_of = place(&order.tickets[usize::from(index)]);
                     words.facts.push(EmailListItem {
@@ -102,7 +107,25 @@ impl MessageComposer {
         Ok(Some((words, papers)))
     }
 
-    /// Builds the PDF and calendar attachments for a transferred ticket.
+    /// Builds the view of an order for the holder of some of its tickets. It has only their seats, and names no package.
+    pub(super) fn holder_view(
+        &self,
+        texts: Texts,
+        order: &Order,
+        tickets: &[usize],
+    ) -> Result<PurchaseDetails, Problem> {
+        let mut view = PurchaseDetails::new(&self.0, texts, vec![order.clone()])?;
+        view.package = None;
+        for item in &mut view.items {
+            let hall = self.0.selling.seat_map(&item.performance.performance)?;
+            let seats =
+                tickets.iter().map(|index| format_seat(texts, &hall, order.tickets[*index].place.place));
+            item.seats = seats.collect();
+        }
+        Ok(view)
+    }
+
+    /// Builds the PDF and calendar attachments for a transferred ticket, or none if its code may not be sent.
     async fn transfer_attachments(
         &self,
         texts: Texts,
@@ -113,12 +136,18 @@ impl MessageComposer {
         let Some(asker) = holder_credentials(ticket) else { return Ok(Vec::new()) };
         let id = order.id.ticket(index);
         let page = format!("{}/tickets/{id}", self.0.shop_url());
-        self.render_attachments(texts, order, Some(index), &asker, (id.to_string(), page)).await
+        let printed =
+            render_tickets_pdf(&self.0, order, Some(index), &asker, PaperFormat::default(), texts).await?;
+        let Some(pdf) = printed else { return Ok(Vec::new()) };
+        let valid = [(usize::from(index), ticket)];
+        let calendar =
+            render_calendar_entry(&self.0, order, valid, (id.to_string(), page), &self.0.shop_url())?;
+        Ok(ticket_attachments(pdf, calendar))
     }
 }
 
 /// Returns the credentials of a ticket's recipient, or `None` if it was not transferred.
-fn holder_credentials(ticket: &Ticket) -> Option<CallerCredentials> {
+pub(super) fn holder_credentials(ticket: &Ticket) -> Option<CallerCredentials> {
     let gift = ticket.gift.as_ref()?;
     let account = gift.holder.account.map(|account| (account, Roles::default()));
     Some(CallerCredentials { account, token: None, ticket_token: Some(gift.secret) })

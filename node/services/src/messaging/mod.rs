@@ -7,6 +7,7 @@ pub mod email_preferences;
 pub mod follower_notifications;
 pub mod inbox;
 pub(crate) mod notice_retries;
+pub mod notice_scope;
 pub mod organizer_messages;
 pub mod preferences;
 pub mod queueing;

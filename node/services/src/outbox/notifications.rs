@@ -27,6 +27,7 @@ use marquee_state::messages::{
 use tokio::time::Instant;
 
 use super::{Outbox, RetryBackoff};
+use crate::messaging::notice_scope::concerned_performance;
 use crate::messaging::queueing::{MessageFanout, UnresponsiveShards};
 use crate::selling::documents::may_need_invoice;
 
@@ -220,7 +221,15 @@ impl Outbox {
                 let needs_email = queues_email && !summarized.contains(&task.number);
                 (task, needs_email.then(|| task.draft_message(&orders)).flatten())
             });
-        let drafted: Vec<(&NotificationTask, Option<MessageDraft>)> = drafted.collect();
+        let mut drafted: Vec<(&NotificationTask, Option<MessageDraft>)> = drafted.collect();
+        let named = drafted
+            .iter_mut()
+            .filter_map(|(_task, draft)| draft.as_mut())
+            .try_for_each(|draft| self.name_performance(draft, &orders));
+        if let Err(error) = named {
+            tracing::error!(%error, "failed to read the purchases for notifications; will retry");
+            return self.0.notices_left.store(true, Ordering::Release);
+        }
         // A group rejects a batch as a whole, so messages that may have to wait for its upgrade go separately.
         let (newer, older): (Vec<MessageDraft>, Vec<MessageDraft>) = drafted
             .iter()
@@ -248,6 +257,20 @@ impl Outbox {
             self.0.notices_left.store(true, Ordering::Release);
         }
         self.finish_tasks(finished).await;
+    }
+
+    /// Sets the performance that the message's in-app notification names.
+    fn name_performance(
+        &self,
+        draft: &mut MessageDraft,
+        orders: &BTreeMap<OrderId, Order>,
+    ) -> Result<(), Failure> {
+        if let MessageSubject::Order { order, notice } = draft.about
+            && let Some(order) = orders.get(&order)
+        {
+            draft.performance = concerned_performance(&self.0.replica, order, notice)?;
+        }
+        Ok(())
     }
 
     /// Returns the tasks whose notices are part of the one e-mail about a purchase's canceled dates.

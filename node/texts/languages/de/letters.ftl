@@ -10,6 +10,21 @@ letter-unpaid-words = Ihre Zahlung ist nicht zustande gekommen, deshalb haben Si
 letter-cancelled = Tickets storniert: { $title }
 # $places: sections, rows and seats.
 letter-kept = Sie behalten: { $places }.
+email-your-seats = Ihre Plätze:
+email-seats-on-date = Plätze an diesem Termin:
+email-other-dates = { $count ->
+    [one] Ihre Tickets für den anderen Termin bleiben gültig.
+   *[other] Ihre Tickets für die anderen { $count } Termine bleiben gültig.
+}
+email-remaining-canceled = Ihre Tickets für die folgenden Termine sind storniert.
+email-subscription-ended = Ihr Abonnement ist beendet. Ihre Plätze werden daher nicht für die nächste Spielzeit reserviert.
+email-invoice-credited = Ihre Rechnung verringert sich um { $amount }.
+email-exchanged-from = Diese Tickets ersetzen Ihre Tickets für { $performance }. Die umgetauschten Tickets sind nicht mehr gültig.
+email-exchanged-codes = Verwenden Sie für diesen Termin die Codes in dieser E-Mail.
+email-series-code-partial = Dieser Code gilt für je einen Eintritt zu jeder Vorstellung Ihrer Reihe, außer zu denen mit einem eigenen Code weiter unten.
+email-greeting = Guten Tag, { $name }!
+email-greeting-unnamed = Guten Tag!
+email-total-before-fee = Summe ohne Bestellgebühr
 letter-off = Abgesagt: { $title }
 # $reason: in den Worten des Veranstalters.
 letter-off-words = Der Veranstalter schreibt: { $reason }

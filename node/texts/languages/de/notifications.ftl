@@ -14,6 +14,7 @@ notifications-ago = vor { $age }
 notifications-older = Ältere
 # Anstelle eines Titels.
 notification-gone = ein Termin, den es nicht mehr gibt
+notification-booking = Buchung { $number }
 # $title: der Veranstaltung, hier und unten.
 notification-reminder = Erinnerung: { $title }
 
@@ -33,8 +34,6 @@ letters-stopped = Diese E-Mails bekommen Sie nicht mehr: „{ $topic }“.
 letter-stop = Solche E-Mails abbestellen
 letter-today = Heute: { $title }
 letter-tomorrow = Morgen: { $title }
-# $time: Uhrzeit.
-letter-doors = Einlass ab { $time }.
 letter-reminder-words = Halten Sie am Eingang die Codes Ihrer Tickets bereit, auf dem Handy oder auf Papier.
 letter-announcement = Zu Ihrem Besuch: { $title }
 letter-announcement-words = Der Veranstalter schreibt:

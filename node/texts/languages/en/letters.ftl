@@ -10,6 +10,22 @@ letter-unpaid-words = Your payment did not go through, so no tickets were issued
 letter-cancelled = Tickets canceled: { $title }
 # $places: sections, rows and seats.
 letter-kept = Still valid: { $places }.
+email-your-seats = Your seats:
+email-seats-on-date = Seats on this date:
+email-other-dates = { $count ->
+    [one] Your tickets for the other date stay valid.
+   *[other] Your tickets for the other { $count } dates stay valid.
+}
+email-remaining-canceled = Your tickets for the dates below are canceled.
+email-subscription-ended = Your subscription has ended, so your seats are not kept for the next season.
+email-invoice-credited = Your invoice is reduced by { $amount }.
+# $performance: title and start.
+email-exchanged-from = These tickets replace your tickets for { $performance }. The exchanged tickets are no longer valid.
+email-exchanged-codes = For this date, use the codes in this e-mail.
+email-series-code-partial = This code admits once to each performance of your series, except those with their own code below.
+email-greeting = Hello { $name },
+email-greeting-unnamed = Hello,
+email-total-before-fee = Total before the order fee
 letter-off = Performance cancelled: { $title }
 # $reason: in the organizer's words.
 letter-off-words = The organizer says: { $reason }

@@ -14,6 +14,7 @@ notifications-ago = { $age } ago
 notifications-older = Show older
 # Replaces a missing title.
 notification-gone = a date that is no longer listed
+notification-booking = booking { $number }
 # $title: of the event, here and below.
 notification-reminder = Reminder: { $title }
 
@@ -33,8 +34,6 @@ letters-stopped = You have unsubscribed from “{ $topic }”.
 letter-stop = Stop these e-mails
 letter-today = Today: { $title }
 letter-tomorrow = Tomorrow: { $title }
-# $time: of day.
-letter-doors = Doors open at { $time }.
 letter-reminder-words = Have your tickets ready when you arrive, on your phone or on paper.
 letter-announcement = About your visit: { $title }
 letter-announcement-words = The organizer writes:

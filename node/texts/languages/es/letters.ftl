@@ -10,6 +10,21 @@ letter-unpaid-words = Su pago no se completó, así que no tiene entradas. Lo qu
 letter-cancelled = Entradas anuladas: { $title }
 # $places: sections, rows and seats.
 letter-kept = Conserva: { $places }.
+email-your-seats = Sus asientos:
+email-seats-on-date = Asientos en esta fecha:
+email-other-dates = { $count ->
+    [one] Sus entradas para la otra fecha siguen siendo válidas.
+   *[other] Sus entradas para las otras { $count } fechas siguen siendo válidas.
+}
+email-remaining-canceled = Se han cancelado sus entradas para las siguientes fechas.
+email-subscription-ended = Su abono ha finalizado, por lo que no le reservamos los asientos para la próxima temporada.
+email-invoice-credited = Su factura se reduce en { $amount }.
+email-exchanged-from = Estas entradas sustituyen a las de { $performance }. Las entradas cambiadas ya no son válidas.
+email-exchanged-codes = Para esta fecha, use los códigos de este correo.
+email-series-code-partial = Este código permite entrar una vez a cada función de su serie, salvo a las que tienen su propio código más abajo.
+email-greeting = Hola, { $name }:
+email-greeting-unnamed = Hola:
+email-total-before-fee = Total sin la tarifa del pedido
 letter-off = Cancelado: { $title }
 # $reason: en palabras del organizador.
 letter-off-words = El organizador dice: { $reason }

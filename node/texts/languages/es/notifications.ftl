@@ -14,6 +14,7 @@ notifications-ago = hace { $age }
 notifications-older = Anteriores
 # En lugar de un título.
 notification-gone = una fecha que ya no está en cartelera
+notification-booking = reserva { $number }
 # $title: del evento, aquí y abajo.
 notification-reminder = Recordatorio: { $title }
 
@@ -33,8 +34,6 @@ letters-stopped = Ya no recibirá estos correos: «{ $topic }».
 letter-stop = Dejar de recibir estos correos
 letter-today = Hoy: { $title }
 letter-tomorrow = Mañana: { $title }
-# $time: hora del día.
-letter-doors = Apertura de puertas a las { $time }.
 letter-reminder-words = Tenga a mano los códigos de sus entradas al llegar, en el móvil o en papel.
 letter-announcement = Sobre su visita: { $title }
 letter-announcement-words = El organizador escribe:

@@ -67,7 +67,7 @@ pub(crate) fn describe_kind(texts: Texts, offer: &PackageOffer) -> String {
 }
 
 /// States the order fees of the performance with the highest ones, since a purchase pays only those.
-fn highest_order_fees<'d>(
+pub(crate) fn highest_order_fees<'d>(
     texts: Texts,
     dates: impl IntoIterator<Item = &'d PerformanceDetails>,
 ) -> Option<String> {

@@ -51,6 +51,8 @@ pub(crate) struct TypeOption {
     key: String,
     /// The ticket type with its price for the season.
     pub(crate) label: String,
+    /// That price in minor units.
+    pub(crate) amount: i64,
     pub(crate) is_chosen: bool,
 }
 
@@ -189,6 +191,7 @@ impl RenewalOffer {
                     texts.word("concession", &price.ticket_type),
                     texts.money(price.amount, offer.package.currency)
                 ),
+                amount: price.amount,
                 is_chosen: is_kept && index == chosen,
             });
             seats.push(KeptSeat { label: format_seat(texts, &hall, *place), types: types.collect() });

@@ -357,7 +357,7 @@ pub async fn confirm_attendance(context: &RequestContext, id: OrderId) -> Result
     Ok(context.selling().confirm_attendance(id).await?)
 }
 
-/// E-mails an order's tickets to its buyer again.
+/// E-mails the current tickets of an order's purchase to its buyer again.
 ///
 /// # Errors
 /// If the caller is not authorized, e-mail is disabled, no ticket is valid, or they were sent too often.
@@ -367,7 +367,10 @@ pub async fn resend_tickets(context: &RequestContext, id: OrderId) -> Result<(),
     if !context.settings().cluster.mail.is_enabled() {
         return Err(Problem::new(kinds::NOT_FOUND));
     }
-    if order.valid_tickets().next().is_none() {
+    let is_current = |other: &Order| {
+        other.buyer.email.eq_ignore_ascii_case(&order.buyer.email) && other.valid_tickets().next().is_some()
+    };
+    if !context.selling().purchase_view(&order)?.orders().iter().any(is_current) {
         return Err(Problem::new(kinds::NOT_BOOKED));
     }
     let is_sent = email_delivery::resend_tickets(context.replica(), &order, context.language.tag()).await?;

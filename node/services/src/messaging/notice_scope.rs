@@ -1,0 +1,97 @@
+//! The orders of a purchase that a notice is about. The ledger addresses a notice to one order, which for a refund is
+//! the one that has the payment. E-mails and in-app notifications name the orders that changed instead.
+
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_ledger::change::OrderNotice;
+use marquee_ledger::commerce::PurchaseCancellation;
+use marquee_ledger::history::OrderAction;
+use marquee_ledger::money::PostingAccount;
+use marquee_ledger::order::Refund;
+use marquee_ledger::{Order, PerformanceId};
+
+use crate::selling::order_history::sum;
+
+/// Returns those orders of a `purchase` that the notice for `order` is about. `cancellation` is the purchase's latest
+/// cancellation of all remaining dates.
+#[must_use]
+pub fn concerned_orders<'o>(
+    order: &Order,
+    notice: OrderNotice,
+    purchase: &'o [Order],
+    cancellation: Option<&PurchaseCancellation>,
+) -> Vec<&'o Order> {
+    let select = |keep: &dyn Fn(&Order) -> bool| -> Vec<&'o Order> {
+        purchase.iter().filter(|other| keep(other)).collect()
+    };
+    let payment = || select(&|other| other.payer_id() == order.payer_id());
+    let own = || select(&|other| other.id == order.id);
+    match notice {
+        OrderNotice::Booked => select(&|other| other.valid_tickets().next().is_some()),
+        OrderNotice::Declined | OrderNotice::Expired | OrderNotice::PaymentDue | OrderNotice::Unfulfilled => {
+            payment()
+        }
+        OrderNotice::Refunded { refund }
+        | OrderNotice::RefundFailed { refund }
+        | OrderNotice::RefundSent { refund } => {
+            let Some(refund) = order.refunds.get(usize::from(refund.0)) else { return own() };
+            let reduced = select(&|other| is_reduced_by(other, refund));
+            if reduced.is_empty() { payment() } else { reduced }
+        }
+        OrderNotice::Cancelled { .. } => {
+            match cancellation.filter(|all| all.is_announced_by(order.id, notice)) {
+                Some(all) => select(&|other| all.tickets.iter().any(|ticket| ticket.order() == other.id)),
+                None => own(),
+            }
+        }
+        OrderNotice::ChargedBack => match charged_back_at_ms(order) {
+            Some(at_ms) => select(&|other| charged_back_at_ms(other) == Some(at_ms)),
+            None => own(),
+        },
+        OrderNotice::Moved { .. }
+        | OrderNotice::VenueChanged(_)
+        | OrderNotice::Exchanged
+        | OrderNotice::Reissued
+        | OrderNotice::Ticket { .. } => own(),
+    }
+}
+
+/// Returns the performance that a notification names, or `None` if it is the only one about several.
+pub(crate) fn concerned_performance(
+    replica: &Replica,
+    order: &Order,
+    notice: OrderNotice,
+) -> Result<Option<PerformanceId>, Failure> {
+    let may_name_others = matches!(
+        notice,
+        OrderNotice::Cancelled { .. }
+            | OrderNotice::Refunded { .. }
+            | OrderNotice::RefundFailed { .. }
+            | OrderNotice::RefundSent { .. }
+    );
+    if !may_name_others || order.purchase.is_none() {
+        return Ok(Some(order.performance));
+    }
+    let snapshot = replica.snapshot()?;
+    let ledger = snapshot.ledger()?;
+    let purchase = ledger.purchase_state(order.id)?.map(|state| state.orders).unwrap_or_default();
+    let cancellation = ledger.order_extension(order.purchase_id())?.cancellation;
+    let orders = concerned_orders(order, notice, &purchase, cancellation.as_ref());
+    let first = orders.first().map_or(order.performance, |first| first.performance);
+    Ok(orders.iter().all(|other| other.performance == first).then_some(first))
+}
+
+/// Returns whether the change that granted `refund` took something off the order's price.
+fn is_reduced_by(order: &Order, refund: &Refund) -> bool {
+    order.postings.iter().filter(|posting| posting.at_ms == refund.requested_at_ms).any(|posting| {
+        let deed = posting.remark.as_ref().map(|remark| &remark.deed);
+        sum(posting, PostingAccount::Sales) > 0 || matches!(deed, Some(OrderAction::RefundedThrough { .. }))
+    })
+}
+
+/// Returns the time of the latest cancellation of an order that has charged-back tickets.
+fn charged_back_at_ms(order: &Order) -> Option<u64> {
+    let cancellations =
+        order.remarks().filter(|(_at_ms, remark)| matches!(remark.deed, OrderAction::Cancelled { .. }));
+    let latest = cancellations.map(|(at_ms, _remark)| at_ms).max();
+    latest.filter(|_at_ms| order.tickets.iter().any(|ticket| ticket.is_charged_back))
+}
