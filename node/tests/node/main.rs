@@ -96,6 +96,7 @@ mod phone_orders;
 mod price_lists;
 mod promo_codes;
 mod proxy_protocol;
+mod purchase_actions;
 mod purchase_emails;
 mod rebalance;
 mod redirect_reads;

@@ -35,7 +35,7 @@ use crate::test_node::{self, TestResponse, build_request};
 
 /// An API client with a bearer token for one node.
 #[derive(Clone)]
-struct OfficeClient {
+pub(crate) struct OfficeClient {
     at: SocketAddr,
     bearer: String,
 }
@@ -58,7 +58,7 @@ impl OfficeClient {
         .await
     }
 
-    async fn send(&self, method: &str, path: &str, body: Value) -> TestResponse {
+    pub(crate) async fn send(&self, method: &str, path: &str, body: Value) -> TestResponse {
         self.send_with_key(None, method, path, body).await
     }
 
@@ -68,11 +68,11 @@ impl OfficeClient {
         if answer.body.is_empty() { Value::Null } else { answer.json() }
     }
 
-    async fn post(&self, path: &str, body: Value) -> Value {
+    pub(crate) async fn post(&self, path: &str, body: Value) -> Value {
         self.send_ok("POST", path, body).await
     }
 
-    async fn get(&self, path: &str) -> Value {
+    pub(crate) async fn get(&self, path: &str) -> Value {
         self.send_ok("GET", path, Value::Null).await
     }
 
@@ -86,7 +86,7 @@ impl OfficeClient {
         .await;
     }
 
-    fn anonymous(&self) -> Self {
+    pub(crate) fn anonymous(&self) -> Self {
         Self { at: self.at, bearer: String::new() }
     }
 
@@ -131,7 +131,7 @@ impl OfficeClient {
     }
 
     /// Submits a scan and returns the reason for refusal if there is one, otherwise the result.
-    async fn scan(&self, scan: Value) -> String {
+    pub(crate) async fn scan(&self, scan: Value) -> String {
         let verdict = self.post("checkins", scan).await;
         expect_str(verdict.get("reason").unwrap_or(&verdict["result"])).to_owned()
     }
@@ -142,15 +142,21 @@ async fn set_up_box_office(mut settings: Settings) -> (SalesFixture, OfficeId, O
     settings.cluster.accounts.password =
         PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
     let show = SalesFixture::open_with(HoldTerms { hold_ms: 600_000, ticket_limit: 0 }, settings).await;
+    let (office, organizer, clerk) = open_till(&show).await;
+    (show, office, organizer, clerk)
+}
+
+/// Returns the venue's box office, its organizer and a clerk at an open till.
+pub(crate) async fn open_till(show: &SalesFixture) -> (OfficeId, OfficeClient, OfficeClient) {
     let organizer =
         OfficeClient { at: show.house.address, bearer: show.bearer(ORGANIZER, &[Role::Organizer]) };
     let office = show.performance.office();
     organizer.add_clerk(office).await;
     let clerk = organizer.begin_shift(office).await;
-    (show, office, organizer, clerk)
+    (office, organizer, clerk)
 }
 
-fn till_path(office: OfficeId, rest: &str) -> String {
+pub(crate) fn till_path(office: OfficeId, rest: &str) -> String {
     format!("tills/{}{rest}", office.till(1))
 }
 
@@ -158,6 +164,6 @@ fn best_seats_sale(performance: PerformanceId, quantity: u8) -> Value {
     json!({"performance_id": performance, "selection": {"best_available": {"quantity": quantity}}, "name": "Zoë Müller"})
 }
 
-fn expect_str(value: &Value) -> &str {
+pub(crate) fn expect_str(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("{value} is not a string"))
 }
