@@ -31,7 +31,7 @@ export class Answer {
   show(verdict) {
     const { result, reason = result, ticket, first_at, first_gate, isAlone = false } = verdict;
     const tone = passes(verdict) ? "go" : result === "refused" ? "stop" : "wait";
-    const { title, advice } = verdictWords(reason, result);
+    const { title, advice } = verdictWords(verdict.isRepeat ? "just_admitted" : reason, result);
     const first = first_at && t("door-first-entry", { passage: dotted(when(this.#lists, first_at, "medium"), first_gate) });
     this.close();
     Object.assign(this.element.dataset, { tone, verdict: reason, alone: isAlone });

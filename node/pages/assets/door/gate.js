@@ -24,6 +24,7 @@ import { firstGenuine } from "./readings.js";
  * @property {Partial<Bearer> & {id?: string, performance_id?: string, title?: string, starts_at: string, booking_number?: string} | null} [ticket]
  * @property {{admitted: number, inside: number}} [count]
  * @property {boolean} [isAlone]
+ * @property {boolean} [isRepeat] Whether a used code is the one that this phone admitted moments ago.
  */
 /** @typedef {{code?: string, ticket_id?: string, key: string, gate: string, is_exit: boolean, performance_ids: string[]}} ScanForm */
 /** @typedef {{number: number, office: string, ticket: string, form: ScanForm & {at: string}}} Unsent numbered in the order of passing */
@@ -39,13 +40,15 @@ const ANSWER_MS_MAX = 1_200;
 const PULSE_MS = 3_000;
 const REFRESH_MS = 15_000;
 const BATCH_MAX = 100;
+/** A camera that loses focus reads a code again. Any longer, and the ticket could have been passed back to another guest. */
+const REPEAT_MS_MAX = 10_000;
 
 /** Tells of `change`, and of `shutout` when its key or account counts no more. */
 export class Gate extends EventTarget {
   isAlone = false;
   /** @type {Map<string, {admitted: number, inside: number, sold: number}>} By performance, over all gates. */
   counts = new Map();
-  /** @type {{form: ScanForm, ticket: string, verdict: Verdict} | undefined} The last entry or exit at this phone, until it is undone. */
+  /** @type {{form: ScanForm, ticket: string, verdict: Verdict, atMs: number} | undefined} The last entry or exit at this phone, until it is undone. */
   lastPassage;
   /** @type {Promise<unknown>} */
   #turn = Promise.resolve();
@@ -145,8 +148,14 @@ export class Gate extends EventTarget {
     await this.#record(id, { ...before, performance: performance_id }, { ...form, at: new Date(atMs).toISOString() }, verdict);
     if (!verdict.isAlone || passes(verdict)) this.#unanswered.delete(attempt);
     if (passes(verdict)) this.#unanswered.delete(`${!isExit} ${code ?? ticket}`);
-    if (passes(verdict)) this.lastPassage = { form, ticket: id, verdict };
-    return verdict;
+    if (passes(verdict)) this.lastPassage = { form, ticket: id, verdict, atMs };
+    return verdict.result === "used" && this.#wasJustAdmitted(code, atMs) ? { ...verdict, isRepeat: true } : verdict;
+  }
+
+  /** @type {(code: string | undefined, nowMs: number) => boolean} */
+  #wasJustAdmitted(code, nowMs) {
+    const last = this.lastPassage;
+    return code !== undefined && last?.form.code === code && last.verdict.result === "admitted" && nowMs - last.atMs < REPEAT_MS_MAX;
   }
 
   /** @type {(form: ScanForm, performance: string) => Promise<Verdict | undefined>} */

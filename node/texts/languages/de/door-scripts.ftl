@@ -99,6 +99,7 @@ door-first-entry = Erster Einlass: { $passage }
 door-verdict-admitted = Willkommen
 door-verdict-left = Ausgecheckt
 door-verdict-used = Schon benutzt
+door-verdict-just-admitted = Gerade hier eingelassen
 door-verdict-refused = Kein Einlass
 door-verdict-unreadable = Erneut scannen
 door-verdict-unreadable-words = Der Scan war unvollständig, oder dies ist nicht der QR-Code eines Tickets.

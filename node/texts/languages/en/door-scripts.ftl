@@ -99,6 +99,7 @@ door-first-entry = First entry: { $passage }
 door-verdict-admitted = Welcome
 door-verdict-left = Checked out
 door-verdict-used = Already used
+door-verdict-just-admitted = Just admitted here
 door-verdict-refused = No entry
 door-verdict-unreadable = Scan again
 door-verdict-unreadable-words = The scan was incomplete, or this is not the QR code of a ticket.

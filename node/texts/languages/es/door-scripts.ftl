@@ -99,6 +99,7 @@ door-first-entry = Primer acceso: { $passage }
 door-verdict-admitted = Adelante
 door-verdict-left = Salida registrada
 door-verdict-used = Ya usada
+door-verdict-just-admitted = Recién admitida aquí
 door-verdict-refused = Acceso denegado
 door-verdict-unreadable = Vuelva a escanear
 door-verdict-unreadable-words = El escaneo quedó incompleto, o este no es el código QR de una entrada.
