@@ -3,6 +3,7 @@
 use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState, PurchaseView};
 use marquee_ledger::office::door::TicketAttendance;
+use marquee_ledger::packages::PackageSale;
 use marquee_ledger::purchase::{PurchasePayment, PurchaseRecord};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{Level, Order, OrderId, TicketId};
@@ -63,6 +64,9 @@ pub struct OrderRecords {
     /// The latest cancellation of all remaining dates, if the purchase has several orders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancellation: Option<PurchaseCancellation>,
+    /// The set of a season ticket.
+    #[serde(default)]
+    pub package: Option<PackageSale>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -87,6 +91,7 @@ impl OrderRecords {
             is_blocked_by_staff: ledger.door_note(order)?.is_blocked,
             attendances: read_attendances(ledger, order)?,
             answer_changes: ledger.answer_changes(order.id)?,
+            package: ledger.order_extension(order.id)?.package,
             state: PurchaseView::new(order, level, || ledger.purchase_state(order.id))?.state().cloned(),
             purchase: purchase.map(|PurchaseRecord { id, orders, payments }| WirePurchase {
                 id,

@@ -9,6 +9,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::office::door::TicketAttendance;
+use marquee_ledger::packages::PackageSale;
 use marquee_ledger::purchase::PurchaseRecord;
 use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_state::partition::Partition;
@@ -124,6 +125,18 @@ impl RemoteRecords {
     ) -> Result<PurchaseView<'o>, Failure> {
         let Some(records) = self.0.get(&order.id) else { return selling.purchase_view(order) };
         PurchaseView::new(order, selling.order_level(order), || Ok(records.state.clone()))
+    }
+
+    /// Returns the set that an order of a season ticket was sold in.
+    pub(super) fn package_sale(
+        &self,
+        selling: &SalesService,
+        order: &Order,
+    ) -> Result<Option<PackageSale>, Failure> {
+        match self.0.get(&order.id) {
+            Some(records) => Ok(records.package.clone()),
+            None => selling.read_purchase(order, |ledger| Ok(ledger.order_extension(order.id)?.package)),
+        }
     }
 
     /// See [`SalesService::purchase`].

@@ -6,6 +6,9 @@ use marquee_ledger::{PerformanceId, TicketId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+/// Marks the `serial` of a series pass. No ticket is transferred often enough to reach it.
+const SERIES_FLAG: u32 = 1 << 31;
+
 /// Identifies one holder's pass for a ticket, written as `tkt_…-0-en`. After a transfer, the new holder gets
 /// a different pass.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -13,13 +16,27 @@ use serde::Deserialize;
 pub struct PassId {
     /// The ticket.
     pub ticket: TicketId,
-    /// The ticket's serial number when the pass was issued.
+    /// The ticket's serial number when the pass was issued. See [`Self::for_series`] for a series pass.
     pub serial: u32,
     /// The language of the pass and all its updates, as a BCP 47 tag.
     pub language: String,
 }
 
 impl PassId {
+    /// Returns the id of the pass for a seat in a series, given the seat's first ticket. The serial is a digest of the
+    /// barcode, so the pass survives the transfer of one ticket, and becomes void when the buyer changes.
+    #[must_use]
+    pub fn for_series(ticket: TicketId, barcode: &str, language: &str) -> Self {
+        let [a, b, c, d, ..] = blake3::derive_key("marquee 2027 series pass", barcode.as_bytes());
+        Self { ticket, serial: SERIES_FLAG | u32::from_be_bytes([a, b, c, d]), language: language.to_owned() }
+    }
+
+    /// Returns whether the pass admits to a whole series.
+    #[must_use]
+    pub const fn is_for_series(&self) -> bool {
+        self.serial & SERIES_FLAG != 0
+    }
+
     /// Parses the `Display` format.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {

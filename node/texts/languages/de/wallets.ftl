@@ -3,6 +3,7 @@
 wallet-apple = Zu Apple Wallet hinzufügen
 wallet-google = Zu Google Wallet hinzufügen
 wallet-start = Beginn
+wallet-next = Nächste Vorstellung
 wallet-venue = Ort
 wallet-moved = Neuer Termin: { $time }
 wallet-status = Status

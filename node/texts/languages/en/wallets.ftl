@@ -3,6 +3,7 @@
 wallet-apple = Add to Apple Wallet
 wallet-google = Add to Google Wallet
 wallet-start = Starts
+wallet-next = Next performance
 wallet-venue = Venue
 wallet-moved = New time: { $time }
 wallet-status = Status

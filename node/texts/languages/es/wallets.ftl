@@ -3,6 +3,7 @@
 wallet-apple = Añadir a Cartera de Apple
 wallet-google = Añadir a Google Wallet
 wallet-start = Comienza
+wallet-next = Próxima función
 wallet-venue = Lugar
 wallet-moved = Nueva fecha: { $time }
 wallet-status = Estado

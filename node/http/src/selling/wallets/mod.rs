@@ -60,6 +60,22 @@ pub async fn apple_pass_response(
     pkpass_response(app, apple, performance, &id, &pass).await
 }
 
+/// Like [`apple_pass_response`], for the code that the booking page shows.
+///
+/// # Errors
+/// `wallet-not-offered`; `unknown-ticket` unless the caller holds the ticket.
+pub async fn apple_booking_pass_response(
+    app: &App,
+    ticket: TicketId,
+    credentials: &CallerCredentials,
+    language: Language,
+) -> Result<Response, Problem> {
+    let providers = app.outbox.providers();
+    let apple = usable_apple_provider(app, &providers.wallets).ok_or_else(wallet_not_offered)?;
+    let (performance, id, pass) = use_cases::build_booking_pass(app, ticket, credentials, language).await?;
+    pkpass_response(app, apple, performance, &id, &pass).await
+}
+
 /// Download a ticket for Apple Wallet
 ///
 /// For the ticket's holder. Returns a signed pass in the language of `Accept-Language`. The pass updates when

@@ -10,6 +10,7 @@ use marquee_ledger::{BookingNumber, Order, PerformanceId};
 use marquee_services::branding::Branding;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::remote_records::RemoteRecords;
+use marquee_services::selling::wallets::series::SeriesPass;
 use marquee_services::selling::wallets::{self, PassComposer, timestamp_from_ms};
 use marquee_state::wallets::PassId;
 use marquee_texts::{Language, Texts};
@@ -39,6 +40,13 @@ impl PassComposer for App {
         records: &RemoteRecords,
         id: &PassId,
     ) -> Result<Option<Pass>, Failure> {
+        let series = if id.is_for_series() {
+            SeriesPass::read(&self.selling, order, records, id, self.now_ms())?
+        } else {
+            None
+        };
+        let number = BookingNumber::from(order.id);
+        let order = series.as_ref().map_or(order, |series| &series.order);
         let ticket = id.ticket.index().and_then(|index| order.tickets.get(usize::from(index)));
         let Some((ticket, showing)) =
             ticket.zip(self.selling.performance_details_or_draft(order.performance))
@@ -50,7 +58,10 @@ impl PassComposer for App {
         let texts = Texts::for_language(Language::by_tag(&id.language).unwrap_or(Language::English));
         let field =
             |key, value: &str| PassField { label: texts.t(key).into_owned(), value: value.to_owned() };
-        let code = wallets::pass_ticket_code(&self.selling, order, performance, id);
+        let code = match &series {
+            Some(series) => Some(series.barcode.clone()),
+            None => wallets::pass_ticket_code(&self.selling, order, performance, id),
+        };
         let is_exchanged = id.ticket.index().is_some_and(|index| order.exchanged_for(index.into()).is_some());
         let status = match code {
             // The pass keeps its code, so it admits as soon as staff lift the block.
@@ -80,7 +91,7 @@ impl PassComposer for App {
             // transferred tickets.
             match ticket.gift {
                 Some(_) => field("ticket-number", &id.ticket.to_string()),
-                None => field("booking-number", &BookingNumber::from(order.id).to_string()),
+                None => field("booking-number", &number.to_string()),
             },
         ];
         if !performance.formats.is_empty() {
@@ -91,11 +102,15 @@ impl PassComposer for App {
             let day = format_program_day(texts, performance.schedule.starts_at_ms, &showing.zone, 0);
             notes.extend(late_show_label(texts, &day, &start).map(|night| field("wallet-start", &night)));
             notes.extend(format_door_time(texts, &showing).map(|doors| field("wallet-start", &doors)));
-            notes.push(field("printed-terms", &texts.t("printed-admits")));
+            let terms = match series {
+                Some(_) => format!("{} {}", texts.t("season-code"), texts.t("season-code-terms")),
+                None => texts.t("printed-admits").into_owned(),
+            };
+            notes.push(field("printed-terms", &terms));
         }
         notes.extend(test_sale_notice(self, texts, order).map(|notice| field("wallet-status", &notice)));
         notes.push(field("seller", &self.selling.legal_seller(&showing, Some(order)).name));
-        Ok(Some(Pass {
+        let mut pass = Pass {
             id: id.to_string(),
             language: id.language.clone(),
             occasion: pass_event_details(self, &showing),
@@ -108,8 +123,26 @@ impl PassComposer for App {
             start_label: texts.t("wallet-start").into_owned(),
             venue_label: texts.t("wallet-venue").into_owned(),
             moved: texts.with("wallet-moved", "time", "%@"),
-        }))
+        };
+        if id.is_for_series() {
+            // Google stores the start in a class, and each seat of a series has its own next performance.
+            pass.occasion.id = format!("{}-{}", id.ticket, id.serial);
+        }
+        if let Some(series) = &series {
+            describe_series(&mut pass, series, &showing, texts);
+        }
+        Ok(Some(pass))
     }
+}
+
+/// Turns the pass for the next performance of a series into the pass for the series.
+fn describe_series(pass: &mut Pass, series: &SeriesPass, next: &PerformanceDetails, texts: Texts) {
+    if let Some(name) = series.order.package_name() {
+        pass.occasion.title = format!("{name}: {}", pass.occasion.title);
+    }
+    pass.occasion.expires_at = timestamp_from_ms(series.expires_at_ms).to_zoned_datetime(next.zone.clone());
+    pass.start_label = texts.t("wallet-next").into_owned();
+    pass.moved = format!("{}: %@", pass.start_label);
 }
 
 fn pass_event_details(app: &App, showing: &PerformanceDetails) -> PassPerformance {

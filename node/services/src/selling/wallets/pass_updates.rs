@@ -4,6 +4,8 @@
 //! It polls instead of waiting for events, so no change can be missed. A performance's passes are rebuilt and
 //! compared by fingerprint when the catalog changes the performance, when this node becomes leader, and every
 //! `recheck`. A ticket's code includes the start time, so rescheduling changes every pass, at Google too.
+//!
+//! A series pass is registered under its first performance, and moves on to the next one at a `recheck`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -202,14 +204,10 @@ impl UpdateRound<'_> {
             )?;
             let Some(last) = page.last() else { return Ok(is_done) };
             after = Some(last.key.clone());
-            if is_over {
-                self.submit_unless_empty(
-                    Command::Unregister,
-                    page.into_iter().map(|known| known.key).collect(),
-                )
+            let (ended, page): (Vec<_>, Vec<_>) =
+                page.into_iter().partition(|known| is_over && !known.key.pass.is_for_series());
+            self.submit_unless_empty(Command::Unregister, ended.into_iter().map(|known| known.key).collect())
                 .await?;
-                continue;
-            }
             let (google, apple): (Vec<_>, Vec<_>) = self
                 .revise_outdated_passes(page)
                 .await?
@@ -222,17 +220,26 @@ impl UpdateRound<'_> {
     }
 
     /// Returns the passes that need an update. Their new revision is committed first, because a notified
-    /// phone requests it immediately.
+    /// phone requests it immediately. Unregisters the passes of series that have ended.
     async fn revise_outdated_passes(&self, page: Vec<Registration>) -> Result<Vec<PassUpdate>, Failure> {
         let ids: BTreeSet<_> = page.iter().map(|known| known.key.pass.ticket.order()).collect();
         let ids = Vec::from_iter(ids);
         let records = RemoteRecords::fetch(self.replica, &ids).await?;
         let orders = fetch_orders(self.replica, ids).await?;
         let (mut owed, mut revised) = (Vec::new(), Vec::new());
+        let mut ended = Vec::new();
+        let retained_from =
+            timestamp_from_ms(self.replica.now_ms().saturating_sub(REGISTRATION_RETENTION_MS));
         for registration in page {
             let id = &registration.key.pass;
             let Some(order) = orders.iter().find(|order| order.id == id.ticket.order()) else { continue };
             let Some(pass) = self.composer.pass_with_records(order, &records, id)? else { continue };
+            // A void series pass has the expiry of its first performance, so phones must learn of it first.
+            let is_current = registration.is_settled && registration.fingerprint == Some(pass.fingerprint());
+            if is_current && pass.occasion.expires_at.timestamp() < retained_from {
+                ended.push(registration.key);
+                continue;
+            }
             let update = PassUpdate { fingerprint: pass.fingerprint(), registration, pass };
             if update.registration.fingerprint != Some(update.fingerprint) {
                 revised.push(update.key_and_fingerprint());
@@ -242,6 +249,7 @@ impl UpdateRound<'_> {
             owed.push(update);
         }
         self.submit_unless_empty(Command::Revise, revised).await?;
+        self.submit_unless_empty(Command::Unregister, ended).await?;
         Ok(owed)
     }
 
@@ -265,13 +273,17 @@ impl UpdateRound<'_> {
         Ok(answers.values().all(Option::is_some))
     }
 
-    /// Writes the pass class and its objects to Google Wallet. Returns whether all writes succeeded.
+    /// Writes the pass classes and their objects to Google Wallet. Returns whether all writes succeeded.
     async fn write_to_google(&self, updates: &[PassUpdate]) -> Result<bool, Failure> {
         let (Some(google), Some(first)) = (&self.providers.google, updates.first()) else { return Ok(true) };
         let now = timestamp_from_ms(self.replica.clock_ms());
         let logo_url = self.composer.logo_url(first.registration.key.performance);
-        let write = google.write_class_with_logo(&first.pass.occasion, logo_url.as_deref(), now);
-        if self.google.call("Google", write).await.is_none() {
+        let classes: BTreeMap<_, _> =
+            updates.iter().map(|update| (&update.pass.occasion.id, &update.pass.occasion)).collect();
+        let writes =
+            classes.into_values().map(|class| google.write_class_with_logo(class, logo_url.as_deref(), now));
+        let writes = writes.collect();
+        if self.google.call_all("Google", writes).await.contains(&None) {
             return Ok(false);
         }
         let writes = updates.iter().map(|update| google.write_object(&update.pass, now)).collect();
