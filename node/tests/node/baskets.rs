@@ -126,7 +126,7 @@ async fn the_api_books_all_holds_or_none_with_one_fee_and_one_email() {
     );
     let calendar = browser.get(&format!("{}/calendar.ics", opened.header("location"))).await;
     assert_eq!(body_text(&calendar).matches("BEGIN:VEVENT").count(), 2);
-    assert_eq!(count(&browser.get("/bookings").await, "booking-card"), 2);
+    assert_eq!(count(&browser.get("/bookings").await, "booking-card"), 1);
 
     // An exchanged date has a new token, but stays in the purchase's PDF.
     let path = format!("/v1/bookings/{}/exchanges", bought["bookings"][1]["id"].as_str().unwrap());

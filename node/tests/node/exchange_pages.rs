@@ -50,10 +50,9 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
 
     let opened = guest.get(&format!("/bookings/{id}?key={token}")).await;
     let replaced = guest.follow(&opened).await;
-    assert_page(&replaced, 200, "Exchanged booking");
-    let (html, prefix) = (body_text(&replaced), format!("{}?key=", paid.header("location")));
-    let opened = guest.get(html[html.find(&prefix).unwrap()..].split('"').next().unwrap()).await;
-    assert!(body_text(&guest.follow(&opened).await).contains("Paid with credit from booking"));
+    assert_page(&replaced, 200, "Your tickets");
+    assert!(body_text(&replaced).contains("data-state=\"exchanged\""));
+    assert!(body_text(&replaced).contains("Paid with credit from booking"));
     let order = staff.get(&format!("/organizer/orders/{id}")).await;
     assert!(body_text(&order).contains("data-status=\"exchanged\""));
     assert!(!body_text(&order).contains("data-status=\"cancelled\""));

@@ -98,6 +98,7 @@ mod promo_codes;
 mod proxy_protocol;
 mod purchase_actions;
 mod purchase_emails;
+mod purchase_page;
 mod rebalance;
 mod redirect_reads;
 mod repeated_checkout;

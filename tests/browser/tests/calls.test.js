@@ -105,8 +105,8 @@ test("after a change of date, the first number leads to the current ticket and i
     is_exchange: true, sale: { performance_id: saturday.id, selection: ONE_SEAT }, return: { booking_id: first.id, reason: "Travel" }, tender: "cash",
   });
   await buyer.goto("/bookings");
-  await buyer.locator(`a[href^="/bookings/${current.id}"]`).click();
-  await shows(buyer.getByTestId("current-booking"), current.number);
+  await buyer.locator(`a[href^="/bookings/${first.id}"]`).click();
+  await buyer.locator(`[data-order="${current.id}"]`).getByTestId("qr").waitFor();
 
   await findAtTill(first.number);
   await shows(top(), "Exchanged");

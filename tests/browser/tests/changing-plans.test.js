@@ -108,14 +108,14 @@ test("a guest exchanges a ticket for another date and pays the difference", asyn
   assert.match(await page.getByTestId("pay").innerText(), /\$5\.00/);
   await page.getByTestId("pay").click();
   await page.getByTestId("qr").waitFor();
-  assert.match(await page.getByTestId("exchange-credit").innerText(), /\$40\.00/);
+  assert.match(await page.getByTestId("exchange-credit").first().innerText(), /\$40\.00/);
   await inspect(page, "exchange-new-booking");
 
   const other = await newPerson(browser, node.url, { viewport: PHONE });
   await other.page.goto(`/bookings/${old.id}?key=${old.token}`);
-  assert.equal(await other.page.getByTestId("order-status").getAttribute("data-status"), "exchanged");
+  assert.equal(await other.page.getByTestId("order-status").getAttribute("data-status"), "booked");
+  assert.equal(await other.page.getByTestId("ended-items").getByTestId("purchase-date").getAttribute("data-state"), "exchanged");
   await inspect(other.page, "exchange-old-booking");
-  await other.page.getByTestId("linked-booking").click();
   await other.page.getByTestId("qr").waitFor();
   assert.deepEqual([...wrong, ...other.wrong], []);
   await Promise.all([context.close(), other.context.close()]);

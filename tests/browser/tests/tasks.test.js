@@ -340,8 +340,7 @@ test("a theater with a hall publishes six performances with two ticket types and
     }
     await pay(buyer, /\$107\b/, async () => {
       assert.equal(await buyer.page.getByTestId("purchase-date").count(), 3);
-      await follow(buyer.page, "Ivanov");
-      assert.equal(await buyer.page.getByTestId("qr").count(), 1);
+      assert.equal(await buyer.page.getByTestId("purchase-date").filter({ hasText: "Ivanov" }).getByTestId("qr").count(), 1);
     });
   });
 
@@ -372,8 +371,8 @@ test("a theater with a hall publishes six performances with two ticket types and
     await chooseSeat(buyer.page);
     await pay(buyer, /\$75\b/, async () => {
       const code = await shownCode(buyer.page);
-      ownSeat = await buyer.page.locator(".ticket .seat").innerText();
-      await buyer.page.getByTestId("exchange-link").click();
+      ownSeat = await buyer.page.locator(".ticket .seat").first().innerText();
+      await buyer.page.getByTestId("exchange-link").first().click();
       await buyer.page.locator(`input[value=${alternative.id}]`).check();
       assert.equal(await buyer.page.getByTestId("exchange-other-events").count(), 0);
       await follow(buyer.page, "Find the best seats");
@@ -395,7 +394,7 @@ test("a theater with a hall publishes six performances with two ticket types and
     const buyer = await newPerson(browser, node.url, { viewport: PHONE });
     await buyer.page.goto(`${link}&pay=yes`);
     assert.equal(await buyer.page.getByLabel("Name").inputValue(), "Nina Novak");
-    await pay(buyer, /\$75\b/, async () => assert.equal(await buyer.page.locator(".ticket .seat").innerText(), ownSeat));
+    await pay(buyer, /\$75\b/, async () => assert.equal(await buyer.page.locator(".ticket .seat").first().innerText(), ownSeat));
     await page.reload();
     assert.equal(await page.getByTestId("count-renewed").innerText(), "1");
   });

@@ -188,20 +188,24 @@ impl PurchaseDetails {
         PurchaseSummary::new(app, texts, &self.leading_item().order, &self.orders())
     }
 
-    /// Returns the codes that `caller` may see, in the sequence of the items. It must run on a replica of the
-    /// purchase's venue; elsewhere, use [`fetch_tickets`](Self::fetch_tickets).
+    /// Returns the codes that a reader may see with the `credentials` for each order, in the sequence of the items. It
+    /// must run on a replica of the purchase's venue; elsewhere, use [`fetch_tickets`](Self::fetch_tickets).
     ///
     /// # Errors
     /// If storage fails.
-    pub fn tickets(&self, app: &App, caller: &CallerCredentials) -> Result<Vec<PurchaseTicket>, Problem> {
+    pub fn tickets(
+        &self,
+        app: &App,
+        credentials: &dyn Fn(&Order) -> CallerCredentials,
+    ) -> Result<Vec<PurchaseTicket>, Problem> {
         let series = match self.series_query() {
             Some(query) => query.read(&app.replica, &app.replica.snapshot()?)?,
             None => Vec::new(),
         };
-        Ok(self.tickets_with(app, caller, &series))
+        Ok(self.tickets_with(app, credentials, &series))
     }
 
-    /// Like [`tickets`](Self::tickets), on any node.
+    /// Like [`tickets`](Self::tickets), on any node and with one caller's credentials.
     ///
     /// # Errors
     /// If the venue's group does not respond.
@@ -216,7 +220,8 @@ impl PurchaseDetails {
             Some(query) => app.replica.context().query_extended(app.replica.id(), venue, query).await?,
             None => Vec::new(),
         };
-        Ok(self.tickets_with(app, caller, &series))
+        let orders = self.orders();
+        Ok(self.tickets_with(app, &|order| caller.within_purchase(&orders, order), &series))
     }
 
     fn series_query(&self) -> Option<SeriesBarcodesQuery> {
@@ -228,13 +233,12 @@ impl PurchaseDetails {
     fn tickets_with(
         &self,
         app: &App,
-        caller: &CallerCredentials,
+        credentials: &dyn Fn(&Order) -> CallerCredentials,
         series: &[(OrderId, u8, String)],
     ) -> Vec<PurchaseTicket> {
-        let orders = self.orders();
         let mut tickets = Vec::<PurchaseTicket>::new();
         for (position, PurchaseItem { order, performance, .. }) in self.items.iter().enumerate() {
-            let caller = caller.within_purchase(&orders, order);
+            let caller = credentials(order);
             for (_ticket, index) in order.tickets.iter().zip(0_u8..) {
                 let Some(own) = app.selling.ticket_code(order, index, &performance.performance, &caller)
                 else {

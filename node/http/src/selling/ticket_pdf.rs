@@ -67,8 +67,24 @@ pub async fn tickets_pdf_response(
     texts: Texts,
 ) -> Result<Response, Problem> {
     let orders = if only.is_some() { vec![order.clone()] } else { app.selling.dated_orders(order, asker)? };
-    let printed = render_orders_pdf(app, &orders, only, asker, query.parse_size()?, texts).await?;
-    let bytes = printed.ok_or_else(|| {
+    orders_pdf_response(app, &orders, only, asker, query, texts).await
+}
+
+/// Like [`tickets_pdf_response`], for the given orders of one purchase.
+///
+/// # Errors
+/// As for [`tickets_pdf_response`].
+#[compile_once]
+pub async fn orders_pdf_response(
+    app: &App,
+    orders: &[Order],
+    only: Option<u8>,
+    asker: &CallerCredentials,
+    query: &PaperSizeQuery,
+    texts: Texts,
+) -> Result<Response, Problem> {
+    let printed = render_orders_pdf(app, orders, only, asker, query.parse_size()?, texts).await?;
+    let (bytes, order) = printed.zip(orders.first()).ok_or_else(|| {
         let words = "the order has no valid ticket that you hold";
         Problem::not_found("ticket").detail(words)
     })?;

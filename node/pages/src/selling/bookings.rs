@@ -1,4 +1,6 @@
-//! `/bookings`: the visitor's bookings and tickets received by transfer.
+//! `/bookings`: the visitor's purchases and tickets received by transfer.
+
+use std::collections::BTreeSet;
 
 use askama::Template;
 use axum::response::Response;
@@ -6,18 +8,18 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::format_venue;
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Pagination, encode_cursor};
-use marquee_ledger::order::{OrderStatus, TicketStatus};
-use marquee_ledger::{AccountId, Order, OrderId};
+use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
+use marquee_ledger::order::TicketStatus;
+use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
 use marquee_services::selling::order_view::OrderView;
-use marquee_services::selling::permissions::is_same_guest;
+use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_texts::FormattedTime;
 
 use crate::selling::booking::{StatusBadge, order_status_badge};
-use crate::selling::exchange_review::guest_path;
 use crate::selling::ticket::ticket_status_badge;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
@@ -44,7 +46,7 @@ struct BookingsPage {
     can_forget: bool,
 }
 
-/// A booking, or a ticket received by transfer.
+/// A purchase, or a ticket received by transfer.
 struct BookingCard {
     href: String,
     title: String,
@@ -56,8 +58,8 @@ struct BookingCard {
     /// The total after refunds. Empty for a transferred ticket.
     total: String,
     starts_at_ms: u64,
-    /// Whether there is a valid or pending ticket.
-    is_live: bool,
+    /// Whether there is a valid or pending ticket for a performance that is not over.
+    is_upcoming: bool,
 }
 
 /// Lists the signed-in account's bookings and the guest bookings that this browser remembers: upcoming ones
@@ -74,35 +76,26 @@ pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -
         }
         None => OrderPage::default(),
     };
-    let ids = if before.is_none() { page_context.remembered.order_ids() } else { Vec::new() };
-    let (remembered, is_partial) = Box::pin(load_guest_orders(&page_context, &ids)).await;
     let mut all: Vec<BookingCard> = Vec::new();
+    let mut purchases = Vec::new();
     if let Some(account) = account {
+        purchases = app.selling.account_purchases(&mut found, account, before).await?;
         // Only the cards of received tickets show door records.
-        let is_received = |order: &Order| tickets_transferred_to(order, account).next().is_some();
-        let orders = found.orders.extract_if(.., |stored| is_received(&stored.order)).collect();
-        let mut received = OrderPage { orders, ..OrderPage::default() };
-        let records = RemoteRecords::for_page(&app.replica, &mut received).await;
-        found.orders.extend(received.orders);
-        found.unavailable.extend(received.unavailable);
-        all.extend(
-            found
-                .orders
-                .iter()
-                .flat_map(|stored| cards_for_order(&page_context, &stored.order, &records, account)),
-        );
-    }
-    for order in remembered.iter().filter(|order| account.is_none() || order.buyer.account != account) {
-        let Some(details) = app.selling.performance_details_or_draft(order.performance) else { continue };
-        let mut card = BookingCard::from_order(&page_context, order, &details);
-        if !page_context.remembered.grants_access(order) {
-            card.href = guest_path(order);
+        found.orders.retain(|stored| tickets_transferred_to(&stored.order, account).next().is_some());
+        let records = RemoteRecords::for_page(&app.replica, &mut found).await;
+        for stored in &found.orders {
+            let received = tickets_transferred_to(&stored.order, account);
+            all.extend(received.filter_map(|index| {
+                BookingCard::from_transfer(&page_context, &stored.order, &records, index)
+            }));
         }
-        all.push(card);
     }
-    let since_ms = app.now_ms().saturating_sub(UPCOMING_GRACE_MS);
+    let ids = if before.is_none() { page_context.remembered.order_ids() } else { Vec::new() };
+    let (remembered, is_partial) = Box::pin(load_guest_purchases(&page_context, &ids)).await?;
+    purchases.extend(remembered);
+    all.extend(purchases.into_iter().filter_map(|orders| BookingCard::from_purchase(&page_context, orders)));
     let (mut cards, mut past): (Vec<BookingCard>, Vec<BookingCard>) =
-        all.into_iter().partition(|card| card.is_live && card.starts_at_ms > since_ms);
+        all.into_iter().partition(|card| card.is_upcoming);
     cards.sort_by_key(|card| card.starts_at_ms);
     past.sort_by_key(|card| std::cmp::Reverse(card.starts_at_ms));
     page_context.render(&BookingsPage {
@@ -116,64 +109,59 @@ pub(crate) async fn list_bookings(page_context: PageContext, page: Pagination) -
     })
 }
 
-/// Loads the remembered orders `ids` and the orders that they were exchanged for. Also returns whether any is unavailable.
-async fn load_guest_orders(page_context: &PageContext, ids: &[OrderId]) -> (Vec<Order>, bool) {
-    let replica = &page_context.app.replica;
-    let mut orders = Vec::<Order>::new();
-    let mut is_partial = false;
-    let mut wanted = ids.to_vec();
-    while !wanted.is_empty() {
-        let found = replica.context().reachable_orders(replica.id(), &wanted, GROUP_TIMEOUT).await;
-        is_partial |= !found.unavailable.is_empty();
-        wanted.clear();
-        for (order, _receipt) in found.orders {
-            let replaced = order.completed_replacement().map(|replacement| replacement.order);
-            let is_own = page_context.remembered.grants_access(&order)
-                || orders.iter().any(|older| Some(older.id) == replaced && is_same_guest(older, &order));
-            if is_own && orders.iter().all(|listed| listed.id != order.id) {
-                wanted.extend(order.successors().iter().map(|later| later.order));
-                orders.push(order);
-            }
+/// Loads the purchases of the remembered orders `ids`, each with the orders that the browser's tokens open, except those
+/// of the signed-in account. Also returns whether any is unavailable.
+async fn load_guest_purchases(
+    page_context: &PageContext,
+    ids: &[OrderId],
+) -> Result<(Vec<Vec<Order>>, bool), Problem> {
+    let PageContext { app, remembered, .. } = page_context;
+    let account = page_context.caller.caller().account_id();
+    let found = app.replica.context().reachable_orders(app.replica.id(), ids, GROUP_TIMEOUT).await;
+    let orders = found.orders.into_iter().filter(|(order, _receipt)| remembered.grants_access(order));
+    let orders = orders.map(|(order, receipt)| OrderWithReceipt { order, receipt }).collect();
+    let mut page = OrderPage { orders, unavailable: found.unavailable, next: None };
+    let mut purchases = Vec::new();
+    for purchase in app.selling.whole_purchases(&mut page).await? {
+        let is_open =
+            |order: &&Order| remembered.token_for(&app.selling, None, &purchase, order) == Some(order.secret);
+        if account.is_none() || purchase.iter().all(|order| order.buyer.account != account) {
+            purchases.push(purchase.iter().filter(is_open).cloned().collect());
         }
     }
-    (orders, is_partial)
-}
-
-/// Returns a card for the order if the account placed it, and one for each ticket transferred to the account.
-fn cards_for_order(
-    page_context: &PageContext,
-    order: &Order,
-    records: &RemoteRecords,
-    account: AccountId,
-) -> Vec<BookingCard> {
-    let Some(details) = page_context.app.selling.performance_details_or_draft(order.performance) else {
-        return Vec::new();
-    };
-    let bought = (order.buyer.account == Some(account))
-        .then(|| BookingCard::from_order(page_context, order, &details));
-    let given = tickets_transferred_to(order, account)
-        .filter_map(|index| BookingCard::from_transfer(page_context, order, records, index, &details));
-    bought.into_iter().chain(given).collect()
+    Ok((purchases, page.is_partial()))
 }
 
 impl BookingCard {
-    fn from_order(page_context: &PageContext, order: &Order, details: &PerformanceDetails) -> Self {
+    /// Returns `None` if this node knows none of the performances.
+    fn from_purchase(page_context: &PageContext, orders: Vec<Order>) -> Option<Self> {
         let texts = page_context.texts();
-        Self {
-            href: format!("/bookings/{}", order.id),
-            title: details.event.facts.title.clone(),
-            when: format_start_time(page_context, details),
-            venue: format_venue(details),
-            tickets: if order.is_card_sale() {
-                format!("{}: {}", texts.t("card-sale-quantity"), OrderView::new(order).ticket_count)
+        let purchase = PurchaseDetails::new(&page_context.app, texts, orders).ok()?;
+        let shown = filing_item(&purchase);
+        let alike: Vec<&PurchaseItem> =
+            purchase.items.iter().filter(|item| item.date.is_some() && item.state == shown.state).collect();
+        let total = purchase.items.iter().map(|item| OrderView::new(&item.order).current_total).sum();
+        Some(Self {
+            href: format!("/bookings/{}", purchase.id),
+            title: purchase.title.clone(),
+            when: format_start_time(page_context, &shown.performance),
+            venue: format_venue(&shown.performance),
+            tickets: if alike.len() > 1 {
+                let performances: BTreeSet<_> = alike.iter().map(|item| item.order.performance).collect();
+                format!(
+                    "{} · {}",
+                    texts.count("booking-performances", performances.len()),
+                    texts.count("tickets", alike.iter().map(|item| item.quantity).sum::<usize>())
+                )
             } else {
-                texts.count("tickets", OrderView::new(order).ticket_count)
+                shown.quantity_text(texts)
             },
-            status: order_status_badge(texts, order),
-            total: texts.money(OrderView::new(order).current_total, order.currency),
-            starts_at_ms: details.performance.schedule.starts_at_ms,
-            is_live: order.occupies_seats() || order.status == OrderStatus::Lapsed,
-        }
+            status: order_status_badge(texts, &shown.order),
+            total: texts.money(total, shown.order.currency),
+            starts_at_ms: shown.performance.performance.schedule.starts_at_ms,
+            is_upcoming: shown.state == ItemState::Valid
+                || (shown.state == ItemState::Unpaid && is_upcoming(page_context, &shown.performance)),
+        })
     }
 
     fn from_transfer(
@@ -181,9 +169,9 @@ impl BookingCard {
         order: &Order,
         records: &RemoteRecords,
         index: u8,
-        details: &PerformanceDetails,
     ) -> Option<Self> {
         let texts = page_context.texts();
+        let details = &page_context.app.selling.performance_details_or_draft(order.performance)?;
         let ticket = order.tickets.get(usize::from(index))?;
         // The list stays available if the door's records cannot be read. The ticket's page reports the error.
         let door = records.door_status(&page_context.app.selling, order).unwrap_or_default();
@@ -201,9 +189,21 @@ impl BookingCard {
             status: ticket_status_badge(texts, order, usize::from(index), &door),
             total: String::new(),
             starts_at_ms: details.performance.schedule.starts_at_ms,
-            is_live: ticket.status != TicketStatus::Cancelled,
+            is_upcoming: ticket.status != TicketStatus::Cancelled && is_upcoming(page_context, details),
         })
     }
+}
+
+/// Returns the item that files a purchase in the list: its next performance, or else its last one. Gift cards never end,
+/// so they count only if no performance is valid or past.
+fn filing_item(purchase: &PurchaseDetails) -> &PurchaseItem {
+    let leading = purchase.leading_item();
+    let last = purchase.items.iter().rfind(|item| item.state == ItemState::Past);
+    if leading.date.is_some() && !leading.state.has_ended() { leading } else { last.unwrap_or(leading) }
+}
+
+fn is_upcoming(page_context: &PageContext, details: &PerformanceDetails) -> bool {
+    details.performance.schedule.starts_at_ms > page_context.app.now_ms().saturating_sub(UPCOMING_GRACE_MS)
 }
 
 fn format_start_time(page_context: &PageContext, details: &PerformanceDetails) -> FormattedTime {

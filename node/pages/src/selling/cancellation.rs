@@ -23,6 +23,7 @@ use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
+use super::purchase_dates::describe_performance;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -184,7 +185,7 @@ fn build_page(
     };
     Ok(CancelPage {
         frame: page_context.order_layout(order),
-        title: details.event.facts.title.clone(),
+        title: describe_performance(texts, &details, now_ms),
         back: format!("/bookings/{id}"),
         action: format!("/bookings/{id}/cancel"),
         problem: problem.map(ProblemView::new),

@@ -36,6 +36,8 @@ pub(crate) struct DocumentsSection {
     /// The reason why the invoice waits, if it does.
     pub(crate) missing: Option<String>,
     pub(crate) may_reissue: bool,
+    /// Names the order's item, if the page shows others.
+    pub(crate) covers: Option<String>,
 }
 
 /// A document in a list.
@@ -90,6 +92,7 @@ impl DocumentsSection {
             links: documents.iter().map(|document| DocumentLink::new(texts, document)).collect(),
             action: format!("/bookings/{}/documents", order.id),
             back,
+            covers: None,
             first_label: (is_first && may_issue).then(|| texts.t(first_key)),
             address_label: takes_address.then(|| texts.t(address_key)),
             recipient: documents.last().map_or_else(String::new, |document| document.recipient.clone()),

@@ -7,35 +7,29 @@ use marquee_formats::calendar;
 use marquee_http::api::display_text::format_seat;
 use marquee_http::extract::{CanonicalUrl, Id, Query};
 use marquee_http::selling::sold_cards::cards_pdf_response;
-use marquee_http::selling::ticket_pdf::{PaperSizeQuery, tickets_pdf_response};
+use marquee_http::selling::ticket_pdf::{PaperSizeQuery, orders_pdf_response};
 use marquee_http::{App, Problem};
 use marquee_ledger::order::{Ticket, TicketStatus};
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::branding::Branding;
+use marquee_services::selling::permissions::CallerCredentials;
 use marquee_texts::{Language, Texts};
 
+use crate::selling::booking::access::OpenedPurchase;
 use crate::selling::booking::load_visible_order;
 use crate::web::visit::PageContext;
 
 /// Calendar entries are not translated.
 const ENGLISH_TEXTS: Texts = Texts::for_language(Language::English);
 
-/// Serves a booking's tickets as PDF.
+/// Serves the tickets of a booking's page as PDF.
 pub(crate) async fn download_tickets_pdf(
     page_context: PageContext,
     Id(id): Id<OrderId>,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let (proved, _standing) = load_visible_order(&page_context, id)?;
-    tickets_pdf_response(
-        &page_context.app,
-        &proved.order,
-        None,
-        &page_context.credentials(),
-        &query,
-        page_context.texts(),
-    )
-    .await
+    let (orders, credentials) = dated_orders(&page_context, id)?;
+    orders_pdf_response(&page_context.app, &orders, None, &credentials, &query, page_context.texts()).await
 }
 
 pub(crate) async fn download_cards_pdf(
@@ -45,18 +39,30 @@ pub(crate) async fn download_cards_pdf(
     cards_pdf_response(&page_context.app, &page_context.context(), id).await
 }
 
-/// Serves the calendar entry of a booking.
+/// Serves a calendar entry for each performance on a booking's page.
 pub(crate) async fn download_calendar_entry(
     page_context: PageContext,
     front: CanonicalUrl,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
-    let (proved, _standing) = load_visible_order(&page_context, id)?;
     let app = &page_context.app;
-    let orders = app.selling.dated_orders(&proved.order, &page_context.credentials())?;
+    let (orders, _credentials) = dated_orders(&page_context, id)?;
+    let first = orders.first().ok_or_else(|| Problem::not_found("order"))?;
     let document =
         render_orders_calendar(app, &orders, &front.0, |order| format!("{}/bookings/{}", front.0, order.id))?;
-    Ok(calendar_download(app, &proved.order, document))
+    Ok(calendar_download(app, first, document))
+}
+
+/// Returns the orders for performances on a booking's page, by start time. The credentials are those for the oldest
+/// order, which extend to the later ones.
+fn dated_orders(page_context: &PageContext, id: OrderId) -> Result<(Vec<Order>, CallerCredentials), Problem> {
+    let (stored, _role) = load_visible_order(page_context, id)?;
+    let purchase = OpenedPurchase::load(page_context, &stored.order)?;
+    let credentials = purchase.credentials(purchase.details.id);
+    let dated = purchase.details.items.into_iter().filter(|item| item.date.is_some());
+    let mut orders: Vec<Order> = dated.map(|item| item.order).collect();
+    page_context.app.selling.sort_by_start(&mut orders);
+    Ok((orders, credentials))
 }
 
 /// Serves a calendar entry for an order's performance that lists the seats of the `valid` tickets. `id` and

@@ -6,12 +6,10 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{LineItem, format_line_item};
 use marquee_http::api::start_text::format_start;
-use marquee_http::selling::guest_tokens;
 use marquee_ledger::command::{Holder, PricedSeat, Secret};
 use marquee_ledger::history::Actor;
 use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
-use marquee_services::selling::permissions::is_same_guest;
 use marquee_texts::FormattedTime;
 
 use super::order_summary::SummaryRow;
@@ -171,22 +169,6 @@ impl ExchangeLink {
         };
         older.into_iter().chain(newer).map(link).collect()
     }
-
-    /// Lists the links of the booking page. A guest gets the token of a newer booking that is still theirs.
-    pub(super) fn for_booking(page_context: &PageContext, order: &Order) -> Vec<Self> {
-        let (selling, credentials) = (&page_context.app.selling, page_context.credentials());
-        Self::list(page_context, order, |id, is_newer| {
-            let other = selling.order_with_receipt(id).ok()??.order;
-            if selling.order_role(&other, &credentials).is_some() {
-                return Some(format!("/bookings/{id}"));
-            }
-            if other.buyer.account.is_some() {
-                return Some(format!("/sign-in?then=/bookings/{id}"));
-            }
-            (is_newer && credentials.token == Some(order.secret) && is_same_guest(order, &other))
-                .then(|| guest_path(&other))
-        })
-    }
 }
 
 /// Confirms an exchange to the visitor who paid through its payment link, which does not open the new booking. Returns
@@ -220,9 +202,4 @@ pub(super) fn open_checkout(page_context: &PageContext, hold: HoldId, secret: Se
     let cookie = page_context.exchange_cookie(hold, secret);
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     response
-}
-
-/// Returns the path of a booking with its guest's token.
-pub(super) fn guest_path(order: &Order) -> String {
-    format!("/bookings/{}?key={}", order.id, guest_tokens::encode(order.secret))
 }

@@ -4,7 +4,6 @@ pub(crate) mod bank_transfer;
 pub(crate) mod basket;
 pub(crate) mod basket_cookie;
 pub(crate) mod booking;
-mod booking_cards;
 pub(crate) mod bookings;
 pub(crate) mod cancellation;
 pub(crate) mod card_balance;

@@ -4,16 +4,15 @@ use std::borrow::Cow;
 
 use marquee_http::Problem;
 use marquee_http::selling::card_text::describe_credit;
-use marquee_http::selling::sold_cards::wording;
-use marquee_ledger::Order;
+use marquee_http::selling::purchase_details::PurchaseItem;
 use marquee_ledger::cards::CardOrigin;
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::debts::DebtKind;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, Refund, RefundStatus};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::rules::DisputeState;
+use marquee_ledger::{Currency, Order};
 use marquee_services::office::read_ledger;
-use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_texts::Texts;
 
@@ -44,15 +43,16 @@ pub(super) struct RefundView {
 /// payment page, possibly before the gateway has confirmed the payment.
 pub(super) fn build_payment_notice(
     texts: Texts,
-    order: &Order,
-    details: &PerformanceDetails,
+    item: &PurchaseItem,
     retry_path: Option<String>,
     is_back: bool,
 ) -> Option<PaymentNotice> {
+    let order = &item.order;
     let step = |href, name| NextStepLink { href, name: texts.t(name) };
     let again = match order.replacement() {
         Some(replacement) => step(format!("/bookings/{}", replacement.order), "exchange-open-old"),
-        None => step(selection_path(details), wording("choose-seats-again", order.is_card_sale())),
+        None if item.date.is_some() => step(selection_path(&item.performance), "choose-seats-again"),
+        None => step(selection_path(&item.performance), "basket-change"),
     };
     let new_notice = |kind, title, words: &str, link| {
         Some(PaymentNotice { kind, title: texts.t(title), words: texts.t(words).into_owned(), link })
@@ -114,18 +114,22 @@ pub(super) fn build_payment_notice(
 }
 
 /// Explains the amounts that are still open: an unpaid invoice, and each kind of owed refund.
-pub(super) fn build_balance_notices(texts: Texts, order: &Order) -> Vec<PaymentNotice> {
-    let debts = order.debts();
+pub(super) fn build_balance_notices(
+    texts: Texts,
+    orders: &[Order],
+    currency: Currency,
+) -> Vec<PaymentNotice> {
+    let debts: Vec<_> = orders.iter().flat_map(Order::debts).collect();
     let owed = |kind: DebtKind| -> i64 {
         debts.iter().filter(|debt| debt.kind == kind).map(|debt| debt.amount).sum()
     };
-    let manual = if order.is_refunded_by_transfer() {
+    let manual = if orders.iter().any(Order::is_refunded_by_transfer) {
         ("refund-by-transfer", "refund-by-transfer-words")
     } else {
         ("counter-owed", "counter-owed-words")
     };
     // An awaited transfer has its own section, and no valid tickets.
-    let invoiced = if order.awaits_transfer() { 0 } else { order.receivable() };
+    let invoiced = orders.iter().filter(|order| !order.awaits_transfer()).map(Order::receivable).sum();
     let balances = [
         (invoiced, ("payment-invoice-open", "payment-invoice-open-words")),
         (owed(DebtKind::Held), ("refund-held", "refund-held-words")),
@@ -136,7 +140,7 @@ pub(super) fn build_balance_notices(texts: Texts, order: &Order) -> Vec<PaymentN
     open.map(|(amount, (title, words))| PaymentNotice {
         kind: "warn",
         title: texts.t(title),
-        words: texts.with(words, "amount", texts.money(amount, order.currency)),
+        words: texts.with(words, "amount", texts.money(amount, currency)),
         link: None,
     })
     .collect()

@@ -1,17 +1,19 @@
-//! The guest bookings that a browser has opened, for "My bookings".
+//! The guest bookings that a browser has opened, for "My bookings" and for the other orders of their purchases.
 //!
 //! One cookie lists them with their access tokens, so any node can show the list without storing anything.
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::Response;
-use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::bookings_cookie::{self, BOOKINGS_COOKIE, BOOKINGS_MAX, BOOKINGS_PATH};
 use marquee_http::web::cookies;
+use marquee_http::{App, Problem};
 use marquee_ledger::command::Secret;
 use marquee_ledger::{Order, OrderId};
+use marquee_services::selling::SalesService;
+use marquee_services::selling::remote_records::RemoteRecords;
 
-use super::purchase_dates::has_own_page;
+use super::booking::access::find_token;
 use crate::web::visit::{EmptyForm, PageContext, PostedForm, redirect_to};
 
 /// Order ids with their unverified tokens, the most recently added first.
@@ -40,33 +42,60 @@ impl RememberedBookings {
         self.0.contains(&(order.id, order.secret))
     }
 
-    /// Returns the token for a booking's page. The booking's own cookie is not sent to other nodes.
-    pub(crate) fn token_for_path(&self, path: &str) -> Option<Secret> {
-        let id: OrderId = path.strip_prefix("/bookings/")?.split('/').next()?.parse().ok()?;
+    /// Returns whether a listed booking is at the venue of the order `id`.
+    pub(super) fn has_venue_of(&self, id: OrderId) -> bool {
+        self.0.iter().any(|(listed, _token)| listed.partition() == id.partition())
+    }
+
+    /// Returns the token that opens `order`: `own`, or one to which a listed booking of its `purchase` entitles.
+    pub(super) fn token_for(
+        &self,
+        selling: &SalesService,
+        own: Option<Secret>,
+        purchase: &[Order],
+        order: &Order,
+    ) -> Option<Secret> {
+        let listed = self.0.iter().filter(|(id, _token)| purchase.iter().any(|other| other.id == *id));
+        let tokens: Vec<Secret> = own.into_iter().chain(listed.map(|(_id, token)| *token)).collect();
+        find_token(selling, &tokens, purchase, order)
+    }
+
+    /// Returns the token for a request. `own` is from the cookie of the path, which a browser has only for the order
+    /// whose link it opened, and only on one node.
+    pub(crate) fn token_for_path(&self, app: &App, path: &str, own: Option<Secret>) -> Option<Secret> {
+        let id = path.strip_prefix("/bookings/").and_then(|rest| rest.split('/').next()?.parse().ok());
+        let Some(id) = id.filter(|id| self.has_venue_of(*id)) else { return own };
+        // The handler reads the order again, and reports a failure.
+        let found = app.selling.order_with_receipt(id).ok().flatten().and_then(|stored| {
+            let purchase = app.selling.purchase_orders(&stored.order, RemoteRecords::none()).ok()?;
+            self.token_for(&app.selling, own, &purchase, &stored.order)
+        });
+        found.or(own).or_else(|| self.listed_token(id))
+    }
+
+    fn listed_token(&self, id: OrderId) -> Option<Secret> {
         self.0.iter().find(|(order, _token)| *order == id).map(|(_order, token)| *token)
     }
 
-    /// Returns the cookie's value with these bookings first. The oldest ones are dropped if the list is full.
-    fn encode_with(&self, ids: &[OrderId], token: Secret) -> String {
-        let others = self.0.iter().copied().filter(|(order, _token)| !ids.contains(order));
-        let entries = ids.iter().map(|id| (*id, token)).chain(others).take(BOOKINGS_MAX);
+    /// Returns the cookie's value with this booking first. The oldest one is dropped if the list is full.
+    fn encode_with(&self, id: OrderId, token: Secret) -> String {
+        let others = self.0.iter().copied().filter(|(order, _token)| *order != id);
+        let entries = std::iter::once((id, token)).chain(others).take(BOOKINGS_MAX);
         let entries = entries.map(|(order, token)| format!("{order}:{}", guest_tokens::encode(token)));
         entries.collect::<Vec<_>>().join(".")
     }
 }
 
-/// Builds the cookie that adds those orders to the list that the visitor's token opens and that are not listed yet.
-pub(crate) fn remember(page_context: &PageContext, orders: &[Order]) -> Option<HeaderValue> {
+/// Builds the cookie that adds an order to the list, if the visitor's token opens it and it is not listed yet. A team
+/// member's link is listed too, for the other orders of its purchase, but "My bookings" does not show it.
+pub(crate) fn remember(page_context: &PageContext, order: &Order) -> Option<HeaderValue> {
+    let remembered = &page_context.remembered;
     let token = page_context.credentials().token?;
-    let added = orders.iter().filter(|order| {
-        order.secret == token && has_own_page(order) && !page_context.remembered.grants_access(order)
-    });
-    let ids: Vec<OrderId> = added.map(|order| order.id).collect();
-    if ids.is_empty() {
+    if remembered.grants_access(order) || remembered.listed_token(order.id) == Some(token) {
         return None;
     }
-    let value = page_context.remembered.encode_with(&ids, token);
-    bookings_cookie::set_cookie_header(&page_context.app, &value)
+    find_token(&page_context.app.selling, &[token], &[], order)?;
+    bookings_cookie::set_cookie_header(&page_context.app, &remembered.encode_with(order.id, token))
 }
 
 /// Removes the listed bookings and their tokens from this browser.
@@ -102,13 +131,13 @@ mod tests {
         let id = |counter: u64| OrderId::from_parts(1, 1, counter);
         let mut value = "junk.ord_1:x".to_owned();
         for number in 1..=30 {
-            value = parse(&value).encode_with(&[id(number)], Secret(number.into()));
+            value = parse(&value).encode_with(id(number), Secret(number.into()));
         }
-        value = parse(&value).encode_with(&[id(25)], Secret(0));
+        value = parse(&value).encode_with(id(25), Secret(0));
         assert!(value.len() < 1_200, "{value}");
         let list = parse(&value);
         assert_eq!(list.order_ids(), (11..=30).map(id).collect::<Vec<_>>());
-        assert_eq!(list.token_for_path(&format!("/bookings/{}/cancel", id(25))), Some(Secret(0)));
-        assert_eq!(list.token_for_path(&format!("/bookings/{}", id(10))), None);
+        assert_eq!(list.listed_token(id(25)), Some(Secret(0)));
+        assert_eq!(list.listed_token(id(10)), None);
     }
 }

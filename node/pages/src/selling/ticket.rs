@@ -265,7 +265,14 @@ fn build_ticket_page(
         },
         wallets: wallets::wallet_buttons(page_context),
         qr: code.map(|code| render_qr_svg(&code)),
-        passing: TransferControls::new(page_context, order, (*index, ticket), &door, &here),
+        passing: TransferControls::new(
+            page_context,
+            &page_context.credentials(),
+            order,
+            (*index, ticket),
+            &door,
+            &here,
+        ),
         guest_link: guest.map(|gift| bookings::ticket_link(id, &guest_tokens::encode(gift.secret))),
         here,
     })

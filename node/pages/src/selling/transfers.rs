@@ -5,7 +5,7 @@ use marquee_ledger::order::{Ticket, TicketStatus};
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, TicketId};
 use marquee_services::selling::door_status::DoorStatus;
-use marquee_services::selling::permissions::{TicketRole, transfer_token};
+use marquee_services::selling::permissions::{CallerCredentials, TicketRole, transfer_token};
 use marquee_services::selling::use_cases::{self, Contact};
 use marquee_texts::Texts;
 use serde::Deserialize;
@@ -17,6 +17,8 @@ pub(crate) struct TransferControls {
     /// Action URL of the transfer form. `None` while a transfer is pending, or if the rules forbid one.
     pub(crate) transfer: Option<String>,
     pub(crate) offered: Option<PendingTransferView>,
+    /// Names the ticket's performance, if the page shows others.
+    pub(crate) covers: Option<String>,
 }
 
 /// A transfer that has not been accepted yet.
@@ -35,12 +37,13 @@ impl TransferControls {
     /// Returns `None` unless the visitor holds the ticket and it is valid. The form URLs start with `base`.
     pub(crate) fn new(
         page_context: &PageContext,
+        credentials: &CallerCredentials,
         order: &Order,
         (index, ticket): (u8, &Ticket),
         door: &DoorStatus,
         base: &str,
     ) -> Option<Self> {
-        let role = page_context.app.selling.ticket_role(order, index, &page_context.credentials())?;
+        let role = page_context.app.selling.ticket_role(order, index, credentials)?;
         if role != TicketRole::Holder || ticket.status != TicketStatus::Valid {
             return None;
         }
@@ -59,6 +62,7 @@ impl TransferControls {
         Some(Self {
             transfer: (is_permitted && offered.is_none()).then(|| format!("{base}/transfer")),
             offered,
+            covers: None,
         })
     }
 }

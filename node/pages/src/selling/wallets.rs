@@ -10,8 +10,11 @@ use axum::extract::Path;
 use axum::response::Response;
 use marquee_config::WalletKind;
 use marquee_http::{Problem, kinds, selling::wallets};
-use marquee_ledger::TicketId;
+use marquee_ledger::{OrderId, TicketId};
+use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::use_cases;
+use marquee_services::selling::wallets::fetch_orders;
 
 use crate::web::visit::{PageContext, redirect_to};
 
@@ -38,29 +41,50 @@ pub(crate) async fn add_from_ticket_page(
     page_context: PageContext,
     Path((ticket, wallet)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    add_to_wallet(&page_context, ticket.parse().ok(), &wallet).await
-}
-
-pub(crate) async fn add_from_booking_page(
-    page_context: PageContext,
-    Path((order, wallet, ticket)): Path<(String, String, String)>,
-) -> Result<Response, Problem> {
-    let ticket = ticket.parse().ok().filter(|ticket: &TicketId| order.parse().ok() == Some(ticket.order()));
-    add_to_wallet(&page_context, ticket, &wallet).await
-}
-
-async fn add_to_wallet(
-    page_context: &PageContext,
-    ticket: Option<TicketId>,
-    wallet: &str,
-) -> Result<Response, Problem> {
-    let ticket = ticket.ok_or_else(|| Problem::not_found("ticket"))?;
-    let (credentials, language) = (page_context.credentials(), page_context.texts().language());
-    match wallet {
+    let ticket = ticket.parse().map_err(|_no_id| Problem::not_found("ticket"))?;
+    let credentials = page_context.credentials();
+    let language = page_context.texts().language();
+    match wallet.as_str() {
         "apple" => wallets::apple_pass_response(&page_context.app, ticket, &credentials, language).await,
         "google" => Ok(redirect_to(
             &use_cases::create_google_link(&page_context.app, ticket, &credentials, language).await?,
         )),
         _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
     }
+}
+
+/// Adds the code that the booking page shows for a ticket, which may be a series barcode.
+pub(crate) async fn add_from_booking_page(
+    page_context: PageContext,
+    Path((order, wallet, ticket)): Path<(String, String, String)>,
+) -> Result<Response, Problem> {
+    let app = &page_context.app;
+    let ticket = ticket.parse().ok().filter(|ticket: &TicketId| order.parse().ok() == Some(ticket.order()));
+    let ticket = ticket.ok_or_else(|| Problem::not_found("ticket"))?;
+    let credentials = order_credentials(&page_context, ticket.order()).await?;
+    let language = page_context.texts().language();
+    match wallet.as_str() {
+        "apple" => wallets::apple_booking_pass_response(app, ticket, &credentials, language).await,
+        "google" => {
+            let (performance, id, pass) =
+                use_cases::build_booking_pass(app, ticket, &credentials, language).await?;
+            Ok(redirect_to(&use_cases::upload_google_pass(app, performance, id, &pass).await?))
+        }
+        _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
+    }
+}
+
+/// Finds a guest's token for an order, which the page context cannot do on a node without a replica of the venue.
+async fn order_credentials(page_context: &PageContext, id: OrderId) -> Result<CallerCredentials, Problem> {
+    let app = &page_context.app;
+    let mut credentials = page_context.credentials();
+    if credentials.token.is_none()
+        && page_context.remembered.has_venue_of(id)
+        && let Some(order) = fetch_orders(&app.replica, vec![id]).await?.pop()
+    {
+        let records = RemoteRecords::fetch(&app.replica, &[id]).await?;
+        let purchase = app.selling.purchase_orders(&order, &records)?;
+        credentials.token = page_context.remembered.token_for(&app.selling, None, &purchase, &order);
+    }
+    Ok(credentials)
 }

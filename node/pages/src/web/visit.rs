@@ -596,7 +596,7 @@ impl FromRequestParts<App> for PageContext {
             seller_host: seller_hosts::from_headers(&parts.headers),
             visitor,
             offer_holder: cookies::get(&parts.headers, OFFER_COOKIE).and_then(guest_tokens::decode),
-            order_token: order_token.or_else(|| remembered.token_for_path(&path)),
+            order_token: remembered.token_for_path(app, &path, order_token),
             buyer_proof,
             checkout_proof,
             remembered,

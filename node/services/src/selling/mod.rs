@@ -46,6 +46,7 @@ pub(crate) mod payouts;
 pub mod permissions;
 pub mod promo_codes;
 pub mod promo_management;
+pub mod purchases;
 mod refunds;
 pub mod remote_records;
 pub mod renewal_notices;

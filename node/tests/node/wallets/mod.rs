@@ -2,6 +2,7 @@
 
 mod branding;
 pub(crate) mod providers;
+mod series;
 
 use std::net::SocketAddr;
 

@@ -8,7 +8,21 @@ basket-paid-separately = Tickets verschiedener Spielstätten oder Veranstalter w
 basket-still-held = Diese sind weiterhin für Sie reserviert:
 basket-lost = Nicht mehr in Ihrem Warenkorb
 basket-lost-words = Die Reservierung ist abgelaufen oder die Vorstellung wurde abgesagt. Es wurde nichts abgebucht, und der Rest bleibt für Sie reserviert.
-basket-bought-together = In diesem Kauf
+basket-bought-together = Außerdem in diesem Kauf
+booking-show-tickets = Tickets und Details
+booking-show-cards = Code anzeigen
+booking-all-performances = Alle Vorstellungen:
+booking-performances = { $count ->
+    [one] { $count } Vorstellung
+   *[other] { $count } Vorstellungen
+}
+booking-only-for = Nur für { $item }:
+booking-transfer-covers = Übertragen wird nur dieses Ticket für { $item }.
+booking-use-series-code = Zeigen Sie am Einlass den Code Ihres Abos weiter oben.
+booking-rescheduled = Verlegt
+booking-ended-items = Vergangen, storniert oder umgetauscht
+booking-payment-history = Alle Zahlungen und Erstattungen
+booking-partial = Dieser Link öffnet nur einen Teil Ihres Kaufs. Die übrigen Tickets öffnet der Link in Ihrer ersten Bestätigungs-E-Mail.
 problem-basket-limit = Ihr Warenkorb ist voll
 problem-basket-limit-words = Ein Warenkorb fasst bis zu 20 Vorstellungen und 200 Tickets. Bitte bezahlen Sie zuerst diese, und wählen Sie dann weitere.
 purchase-item-past = Vergangen

@@ -87,7 +87,6 @@ paid-too-late = Die Tickets wurden vor Eingang Ihrer Zahlung verkauft
 paid-too-late-words = Wir erstatten den gesamten Betrag automatisch auf Ihr Zahlungsmittel.
 changes-by-itself = Diese Seite aktualisiert sich automatisch. [Jetzt nachsehen]
 bought-as-guest = Sie haben als Gast gekauft. Dieser Browser merkt sich die Buchung. Auf einem anderen Gerät nutzen Sie [diesen Link]. Geben Sie ihn nicht weiter.
-tickets-heading = Tickets
 cancel-tickets = Tickets stornieren
 qr-label = QR-Code dieses Tickets zum Vorzeigen am Einlass
 ticket-cancelled = Storniert

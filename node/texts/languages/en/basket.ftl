@@ -8,7 +8,21 @@ basket-paid-separately = Tickets from different venues or sellers are paid separ
 basket-still-held = These are still reserved for you:
 basket-lost = No longer in your basket
 basket-lost-words = The reservation has ended or the performance was canceled. You have not been charged, and the rest is still reserved for you.
-basket-bought-together = In this purchase
+basket-bought-together = Also in this purchase
+booking-show-tickets = Tickets and details
+booking-show-cards = Show the code
+booking-all-performances = All performances:
+booking-performances = { $count ->
+    [one] { $count } performance
+   *[other] { $count } performances
+}
+booking-only-for = Only for { $item }:
+booking-transfer-covers = This transfers only this ticket for { $item }.
+booking-use-series-code = At the door, show the season ticket’s code above.
+booking-rescheduled = Rescheduled
+booking-ended-items = Past, canceled or exchanged
+booking-payment-history = All payments and refunds
+booking-partial = This link opens only a part of your purchase. For the other tickets, use the link in your first confirmation e-mail.
 problem-basket-limit = Your basket is full
 problem-basket-limit-words = A basket holds up to 20 performances and 200 tickets. Please pay for these first, and then choose more.
 purchase-item-past = Past

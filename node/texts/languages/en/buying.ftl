@@ -93,7 +93,6 @@ paid-too-late = Your tickets were sold before the payment arrived
 paid-too-late-words = You will be refunded in full to your original payment method.
 changes-by-itself = This page updates automatically. [Refresh now]
 bought-as-guest = You booked as a guest, and this browser remembers your booking. On another device, use [this link]. Keep it private.
-tickets-heading = Tickets
 cancel-tickets = Cancel tickets
 qr-label = QR code of this ticket, to be shown at the door
 ticket-cancelled = Canceled

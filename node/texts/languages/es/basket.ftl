@@ -8,7 +8,21 @@ basket-paid-separately = Las entradas de distintos recintos u organizadores se p
 basket-still-held = Estas siguen reservadas para usted:
 basket-lost = Ya no está en su cesta
 basket-lost-words = La reserva ha caducado o la función se ha cancelado. No se le ha cobrado nada y el resto sigue reservado.
-basket-bought-together = En esta compra
+basket-bought-together = También en esta compra
+booking-show-tickets = Entradas y detalles
+booking-show-cards = Mostrar el código
+booking-all-performances = Todas las funciones:
+booking-performances = { $count ->
+    [one] { $count } función
+   *[other] { $count } funciones
+}
+booking-only-for = Solo para { $item }:
+booking-transfer-covers = Solo se transfiere esta entrada para { $item }.
+booking-use-series-code = En la puerta, muestre el código del abono que aparece arriba.
+booking-rescheduled = Nueva fecha
+booking-ended-items = Pasadas, canceladas o cambiadas
+booking-payment-history = Todos los pagos y reembolsos
+booking-partial = Este enlace solo abre una parte de su compra. Para ver las demás entradas, use el enlace del primer correo de confirmación.
 problem-basket-limit = Su cesta está llena
 problem-basket-limit-words = Una cesta admite hasta 20 funciones y 200 entradas. Pague primero estas y elija más después.
 purchase-item-past = Pasada

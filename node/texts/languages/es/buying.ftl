@@ -87,7 +87,6 @@ paid-too-late = Las entradas se vendieron antes de que llegara el pago
 paid-too-late-words = Se le devolverá todo el dinero por la misma vía, sin que tenga que pedirlo.
 changes-by-itself = Esta página se actualiza automáticamente. [Actualizar ahora]
 bought-as-guest = Compró como invitado. Este navegador recuerda la reserva. En otro dispositivo, use [este enlace]. No lo comparta.
-tickets-heading = Entradas
 cancel-tickets = Cancelar entradas
 qr-label = Código QR de esta entrada, para mostrar en la puerta
 ticket-cancelled = Cancelada

@@ -1,4 +1,4 @@
-//! The gift cards and passes on the page of their own booking. A page with tickets has none, because it is shown to others.
+//! The gift cards and passes of one item on the booking page.
 
 use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::queries::card_sales::CardSalesQuery;
@@ -7,6 +7,7 @@ use marquee_http::selling::sold_cards::describe_cards;
 use marquee_ledger::Order;
 use marquee_ledger::cards::CardStatus;
 use marquee_print::gift_card::PrintableCard;
+use marquee_services::selling::permissions::CallerCredentials;
 
 use crate::web::visit::PageContext;
 
@@ -19,8 +20,12 @@ pub(super) struct BookingCards {
 }
 
 impl BookingCards {
-    pub(super) fn load(page_context: &PageContext, order: &Order) -> Result<Self, Problem> {
-        let Some(query) = CardSalesQuery::for_order(order).filter(|_query| order.is_card_sale()) else {
+    pub(super) fn load(
+        page_context: &PageContext,
+        order: &Order,
+        caller: &CallerCredentials,
+    ) -> Result<Self, Problem> {
+        let Some(query) = CardSalesQuery::for_order(order) else {
             return Ok(Self::default());
         };
         let app = &page_context.app;
@@ -28,7 +33,7 @@ impl BookingCards {
         let mut sales = query.read(&app.replica, &app.replica.snapshot()?)?;
         sales.retain(|sale| sale.order.id == order.id);
         let mut cards = Self::default();
-        for (card, status) in describe_cards(app, &sales, &page_context.credentials(), texts) {
+        for (card, status) in describe_cards(app, &sales, caller, texts) {
             let note = if matches!(status, CardStatus::Active | CardStatus::Empty) {
                 card.code.is_empty().then(|| texts.t("card-sale-code-withheld").into_owned())
             } else {

@@ -1,0 +1,87 @@
+//! The section of the booking page that has a purchase's amounts, payments and refunds.
+
+use marquee_http::Problem;
+use marquee_http::selling::card_text::with_card_part;
+use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
+use marquee_ledger::Order;
+use marquee_ledger::order::{PaymentStatus, Refund};
+use marquee_texts::{FormattedTime, Texts};
+
+use super::access::OpenedPurchase;
+use super::{checkout_orders, translate_reason};
+use crate::selling::order_summary::OrderSummary;
+use crate::selling::payment_notices::{RefundView, refund_view};
+use crate::web::visit::PageContext;
+
+/// The data of `booking_money.html`.
+pub(super) struct MoneySection {
+    pub(super) placed: FormattedTime,
+    /// How the checkout was paid.
+    pub(super) payment: String,
+    /// The checkout as it was placed.
+    pub(super) summary: OrderSummary,
+    pub(super) is_tax_recorded: bool,
+    pub(super) refunds: Vec<RefundView>,
+    /// Every payment with the totals. `None` if that adds nothing to the checkout's payment.
+    pub(super) history: Option<PurchaseSummary>,
+}
+
+impl MoneySection {
+    pub(super) fn new(page_context: &PageContext, purchase: &OpenedPurchase) -> Result<Self, Problem> {
+        let app = &page_context.app;
+        let texts = page_context.texts();
+        let first = purchase.details.item(purchase.details.id).ok_or_else(|| Problem::not_found("order"))?;
+        let order = &first.order;
+        let paid = &purchase.paid_orders;
+        let together = checkout_orders(page_context, order)?;
+        let taxes = app.selling.tax_descriptions(&first.performance);
+        let summary = if together.len() > 1 {
+            OrderSummary::for_orders(texts, &together, order.currency, &taxes)
+        } else {
+            OrderSummary::for_purchase(texts, &app.selling.purchase_view(order)?, &taxes)
+        };
+        let history = PurchaseSummary::new(app, texts, order, paid)?;
+        let has_history = paid.len() > together.len()
+            || history.payments.len() > 1
+            || paid.iter().any(|order| order.paid_by_cards() > 0 || !order.refunds.is_empty());
+        Ok(Self {
+            placed: texts.format_time(order.placed_at_ms, &first.performance.zone, app.now_ms()),
+            payment: describe_payment(texts, together.first().unwrap_or(order)),
+            summary,
+            is_tax_recorded: order.pricing.is_some(),
+            refunds: purchase_refunds(paid)
+                .into_iter()
+                .filter_map(|(payer, refund)| refund_view(texts, payer, refund))
+                .collect(),
+            history: has_history.then_some(history),
+        })
+    }
+}
+
+/// Returns the refunds of a purchase's orders, oldest first, each with the order whose payment it draws on.
+pub(crate) fn purchase_refunds(orders: &[Order]) -> Vec<(&Order, &Refund)> {
+    let mut refunds: Vec<_> =
+        orders.iter().flat_map(|payer| payer.refunds.iter().map(move |refund| (payer, refund))).collect();
+    refunds.sort_by_key(|(_payer, refund)| refund.requested_at_ms);
+    refunds
+}
+
+/// Describes how an order was paid, or the state of its payment.
+pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
+    let key = match &order.payment {
+        PaymentStatus::Free if order.replacement().is_some() => "exchange-paid-by-credit",
+        PaymentStatus::Free if order.total > 0 => "invoicing-tender-gift-card",
+        PaymentStatus::Free => "payment-free",
+        _ if order.awaits_transfer() => "bank-transfer-awaited",
+        _ if order.has_missed_transfer() => "bank-transfer-ended",
+        PaymentStatus::Pending => "payment-pending",
+        PaymentStatus::ActionRequired { .. } => "payment-action-required",
+        PaymentStatus::Captured { .. } if order.is_paid_at_counter() => till_payment_key(order),
+        PaymentStatus::Captured { .. } if order.is_imported() => "payment-imported",
+        PaymentStatus::Captured { .. } if order.is_paid_by_transfer() => "payment-transferred",
+        PaymentStatus::Captured { .. } => "payment-captured",
+        PaymentStatus::Invoiced => "payment-invoiced",
+        PaymentStatus::Declined { message, .. } => return translate_reason(texts, message),
+    };
+    with_card_part(texts, order, texts.t(key).into_owned())
+}

@@ -1,0 +1,78 @@
+//! The status of an order in words.
+
+use std::borrow::Cow;
+
+use marquee_http::hashed_text;
+use marquee_http::selling::purchase_details::PurchaseDetails;
+use marquee_ledger::Order;
+use marquee_ledger::order::{OrderStatus, PaymentStatus};
+use marquee_services::selling::order_view::OrderView;
+use marquee_services::selling::use_cases::{CANCELLED_BY_BUYER, CANCELLED_BY_ORGANIZER};
+use marquee_texts::Texts;
+
+/// A status badge.
+pub(crate) struct StatusBadge {
+    /// Stable machine-readable name.
+    pub(crate) key: &'static str,
+    /// Translated label.
+    pub(crate) name: Cow<'static, str>,
+    /// CSS class.
+    pub(crate) kind: &'static str,
+}
+
+/// Returns the status badge of an order.
+pub(crate) fn order_status_badge(texts: Texts, order: &Order) -> StatusBadge {
+    let (name, kind) = match order.status {
+        OrderStatus::AwaitingPayment => ("order-awaiting-payment", "warn"),
+        OrderStatus::Lapsed => ("order-lapsed", "warn"),
+        OrderStatus::Booked => ("order-booked", "good"),
+        OrderStatus::Declined => ("order-declined", "bad"),
+        OrderStatus::Unfulfilled => ("order-unfulfilled", "bad"),
+        OrderStatus::Cancelled if OrderView::new(order).is_exchanged => ("exchange-status", ""),
+        OrderStatus::Cancelled => ("order-cancelled", "bad"),
+    };
+    StatusBadge { key: OrderView::new(order).status, name: texts.t(name), kind }
+}
+
+/// Translates a gateway's decline message or a cancellation reason. These are stored verbatim, and only a few
+/// have translations.
+pub(crate) fn translate_reason(texts: Texts, words: &str) -> String {
+    let key = match words {
+        "" => "gateway-refused",
+        "The card was declined." => "card-was-declined",
+        CANCELLED_BY_BUYER => "cancelled-by-buyer",
+        CANCELLED_BY_ORGANIZER => "cancelled-by-organizer",
+        _others => return hashed_text::display(words),
+    };
+    texts.t(key).into_owned()
+}
+
+/// Returns the heading of a purchase's page.
+pub(super) fn headline(texts: Texts, purchase: &PurchaseDetails) -> String {
+    let leading = purchase.leading_item();
+    let order = &leading.order;
+    let key = match order.status {
+        OrderStatus::Booked | OrderStatus::Cancelled
+            if purchase.items.iter().any(|item| item.kind.is_in_package()) =>
+        {
+            return purchase.title.clone();
+        }
+        OrderStatus::Booked if leading.date.is_some() => "your-tickets",
+        OrderStatus::Booked => "card-sale-headline",
+        OrderStatus::AwaitingPayment if order.awaits_transfer() => "bank-transfer-headline",
+        OrderStatus::AwaitingPayment => match order.payment {
+            PaymentStatus::ActionRequired { .. } => "one-more-step",
+            PaymentStatus::Pending
+            | PaymentStatus::Free
+            | PaymentStatus::Captured { .. }
+            | PaymentStatus::Invoiced
+            | PaymentStatus::Declined { .. } => "paying",
+        },
+        OrderStatus::Lapsed => "still-waiting",
+        OrderStatus::Declined => "not-paid",
+        OrderStatus::Unfulfilled => "seats-were-gone",
+        OrderStatus::Cancelled if OrderView::new(order).is_exchanged => "exchange-headline",
+        OrderStatus::Cancelled => "cancelled-booking",
+    };
+    texts.t(key).into_owned()
+}

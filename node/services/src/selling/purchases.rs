@@ -1,0 +1,84 @@
+//! Reading whole purchases, for pages and lists that show each purchase once.
+
+use std::collections::BTreeSet;
+
+use marquee_cluster::queries::order_records::has_purchase_record;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::{AccountId, Order, OrderId};
+
+use super::SalesService;
+use super::order_lists::OrderPage;
+use super::remote_records::RemoteRecords;
+
+impl SalesService {
+    /// Returns `order` and the other orders of its purchase except unfinished exchanges, oldest first.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn purchase_orders(&self, order: &Order, records: &RemoteRecords) -> Result<Vec<Order>, Failure> {
+        let mut orders = records.purchase(self, order)?.map(|purchase| purchase.orders).unwrap_or_default();
+        orders.retain(|other| other.id != order.id && !is_unfinished_exchange(other));
+        orders.push(order.clone());
+        orders.sort_by_key(|other| other.id);
+        Ok(orders)
+    }
+
+    /// Returns the orders of each purchase that `page` has an order of. Orders whose venue does not respond are added to
+    /// the page's unavailable ones.
+    ///
+    /// # Errors
+    /// If storage fails.
+    #[compile_once]
+    pub async fn whole_purchases(&self, page: &mut OrderPage) -> Result<Vec<Vec<Order>>, Failure> {
+        let mut seen = BTreeSet::new();
+        let mut purchases = Vec::new();
+        let mut linked = OrderPage::default();
+        for stored in &page.orders {
+            if is_unfinished_exchange(&stored.order) || !seen.insert(stored.order.purchase_id()) {
+                continue;
+            }
+            if has_purchase_record(&stored.order) {
+                linked.orders.push(stored.clone());
+            } else {
+                purchases.push(vec![stored.order.clone()]);
+            }
+        }
+        let records = RemoteRecords::for_page(&self.0.replica, &mut linked).await;
+        page.unavailable.extend(linked.unavailable);
+        for stored in &linked.orders {
+            purchases.push(self.purchase_orders(&stored.order, &records)?);
+        }
+        Ok(purchases)
+    }
+
+    /// Groups a page of an account's orders, which was read with the cursor `before`. A purchase has all orders that the
+    /// account bought in it, and appears only on the page of the newest one.
+    ///
+    /// # Errors
+    /// If storage fails.
+    #[compile_once]
+    pub async fn account_purchases(
+        &self,
+        page: &mut OrderPage,
+        account: AccountId,
+        before: Option<OrderId>,
+    ) -> Result<Vec<Vec<Order>>, Failure> {
+        let mut purchases = self.whole_purchases(page).await?;
+        purchases.retain_mut(|orders| {
+            orders.retain(|order| order.buyer.account == Some(account));
+            orders.last().is_some_and(|newest| {
+                before.is_none_or(|before| newest.id < before)
+                    && page.next.is_none_or(|next| newest.id >= next)
+            })
+        });
+        purchases.sort_by_key(|orders| std::cmp::Reverse(orders.last().map(|newest| newest.id)));
+        Ok(purchases)
+    }
+}
+
+/// Returns whether an order is an exchange whose payment is outstanding or has failed. It has replaced no ticket.
+#[must_use]
+pub fn is_unfinished_exchange(order: &Order) -> bool {
+    order.replacement().is_some() && order.completed_replacement().is_none()
+}
