@@ -98,6 +98,8 @@ struct TicketDetails {
     map_link: String,
     /// Door opening time.
     doors: Option<String>,
+    /// The seller's note for visitors.
+    note: Option<String>,
     place: Vec<LabeledValue>,
     kind: String,
     /// Name of the sender.
@@ -163,6 +165,7 @@ impl LoadedTicket {
             street: details.venue.facts.address.clone(),
             map_link: directions_url(&details.venue.facts),
             doors: format_door_time(texts, details),
+            note: page_context.app.selling.visitor_note(details.event.id),
             place: seat_details(texts, hall, ticket.place.place),
             kind: format_line_item(texts, hall, &details.performance.sale, &ticket.place).kind,
             giver: match giver.name.as_str() {

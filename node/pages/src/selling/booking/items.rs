@@ -49,6 +49,8 @@ pub(super) struct ItemView {
     /// Set if the performance was rescheduled after the purchase.
     pub(super) moved: Option<RescheduleNotice>,
     pub(super) tickets: Vec<TicketView>,
+    /// The seller's note for visitors, while the tickets are valid.
+    pub(super) note: Option<String>,
     pub(super) cards: BookingCards,
     /// Names the item, if the page has others.
     pub(super) covers: Option<String>,
@@ -162,6 +164,7 @@ impl ItemView {
             cancellation_reason: is_off.then(|| performance.cancelled_because.clone()),
             moved: context.reschedule_notice(can_cancel)?.filter(|_notice| !is_off),
             tickets,
+            note: page_context.app.selling.visitor_note(order.event).filter(|_note| item.state == ItemState::Valid),
             cards: if is_dated {
                 BookingCards::default()
             } else {
