@@ -106,21 +106,24 @@ impl QrMatrix {
             scanlines.extend_from_slice(&scanline);
             scanlines.extend_from_slice(&repetitions);
         }
-        // The encoder clears its whole output buffer for each write, so it gets only one.
-        let mut pixels = ZlibEncoder::new(Vec::new(), Compression::fast());
-        pixels.write_all(&scanlines)?;
-        let size = (8 * side as u32).to_be_bytes();
-        let header = [&size[..], &size, &PNG_BLACK_AND_WHITE].concat();
-        let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
-        for (kind, data) in [(b"IHDR", header), (b"IDAT", pixels.finish()?), (b"IEND", Vec::new())] {
-            let chunk = [&kind[..], &data].concat();
-            let mut checksum = Crc::new();
-            checksum.update(&chunk);
-            file.extend((data.len() as u32).to_be_bytes());
-            file.extend(chunk);
-            file.extend(checksum.sum().to_be_bytes());
+        encode_png(&scanlines, 8 * side)
+    }
+
+    /// Like [`to_png`](Self::to_png), with one pixel per module. In a compressed page, it takes half the bytes of an SVG.
+    ///
+    /// # Errors
+    /// Fails if the image cannot be compressed.
+    pub fn to_small_png(&self) -> io::Result<Vec<u8>> {
+        let side = self.width + 2 * QUIET_ZONE;
+        let mut blank = vec![0xff_u8; 1 + side.div_ceil(8)];
+        blank[0] = 0;
+        let mut scanlines = blank.repeat(side);
+        for (index, color) in self.modules.iter().enumerate() {
+            let x = QUIET_ZONE + index % self.width;
+            let y = QUIET_ZONE + index / self.width;
+            scanlines[y * blank.len() + 1 + x / 8] ^= color.select(0x80_u8 >> (x % 8), 0);
         }
-        Ok(file)
+        encode_png(&scanlines, side)
     }
 
     /// Returns the rows, with `#` for a dark module and `.` for a light one.
@@ -219,6 +222,25 @@ impl QrMatrix {
         }
         outlines
     }
+}
+
+/// Encodes a square black and white image of `side` pixels.
+fn encode_png(scanlines: &[u8], side: usize) -> io::Result<Vec<u8>> {
+    // The encoder clears its whole output buffer for each write, so it gets only one.
+    let mut pixels = ZlibEncoder::new(Vec::new(), Compression::fast());
+    pixels.write_all(scanlines)?;
+    let size = (side as u32).to_be_bytes();
+    let header = [&size[..], &size, &PNG_BLACK_AND_WHITE].concat();
+    let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
+    for (kind, data) in [(b"IHDR", header), (b"IDAT", pixels.finish()?), (b"IEND", Vec::new())] {
+        let chunk = [&kind[..], &data].concat();
+        let mut checksum = Crc::new();
+        checksum.update(&chunk);
+        file.extend((data.len() as u32).to_be_bytes());
+        file.extend(chunk);
+        file.extend(checksum.sum().to_be_bytes());
+    }
+    Ok(file)
 }
 
 /// Joins `point` to the vertex that waits in `open`, or makes it wait there. A code has at most 178² points.

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { after, test } from "node:test";
 
+import { readQr } from "../../../node/pages/assets/door/qr.js";
 import { violations } from "../src/axe.js";
 import { newPerson, waitForAsync } from "../src/browser.js";
 import { closeHouse, openHouse } from "../src/house.js";
@@ -25,12 +26,12 @@ test("twenty performances keep the first code on the first screen, the page budg
     const hold = await guest("POST", `/v1/performances/${id}/holds`, { best_available: { quantity: 2 } });
     holds.push({ hold_id: hold.id, hold_token: hold.token });
   }
-  const { bookings: [first] } = await guest("POST", "/v1/purchases", {
+  const { bookings } = await guest("POST", "/v1/purchases", {
     holds, payment: { method: "card_ok" }, email: "ada@example.org", name: "Ada",
   }, { "idempotency-key": randomUUID(), prefer: "wait=30" });
 
   const { context, page, wrong } = await newPerson(browser, node.url, { viewport: PHONE });
-  const path = `/bookings/${first.id}`;
+  const path = `/bookings/${bookings[0].id}`;
   await page.goto(`${path}?key=${holds[0].hold_token}`);
   await page.getByTestId("confirmation").waitFor();
   const code = await page.getByTestId("qr").first().locator("svg").boundingBox();
@@ -49,6 +50,13 @@ test("twenty performances keep the first code on the first screen, the page budg
   await page.getByTestId("kept").waitFor();
   const last = page.getByTestId("purchase-date").nth(19);
   await last.getByText("Tickets and details").click();
-  await last.getByTestId("qr").nth(1).waitFor();
+  const side = 240;
+  const values = await last.getByTestId("qr").nth(1).locator("img").evaluate(async (/** @type {HTMLImageElement} */ image, side) => {
+    await image.decode();
+    const canvas = Object.assign(new OffscreenCanvas(side, side).getContext("2d"), { imageSmoothingEnabled: false });
+    canvas.drawImage(image, 0, 0, side, side);
+    return [...canvas.getImageData(0, 0, side, side).data.filter((_, index) => index % 4 === 0)];
+  }, side);
+  assert.equal(readQr({ width: side, height: side, values: Float32Array.from(values) }), bookings[19].tickets[1].code);
   await context.close();
 });

@@ -164,7 +164,11 @@ impl ItemView {
             cancellation_reason: is_off.then(|| performance.cancelled_because.clone()),
             moved: context.reschedule_notice(can_cancel)?.filter(|_notice| !is_off),
             tickets,
-            note: page_context.app.selling.visitor_note(order.event).filter(|_note| item.state == ItemState::Valid),
+            note: page_context
+                .app
+                .selling
+                .visitor_note(order.event)
+                .filter(|_note| item.state == ItemState::Valid),
             cards: if is_dated {
                 BookingCards::default()
             } else {

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use data_encoding::BASE64;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, seat_label_parts};
 use marquee_ledger::command::SeatOrArea;
@@ -46,6 +47,8 @@ impl TicketView {
         let performance = &item.performance.performance;
         let hall = selling.seat_map(performance)?;
         let view = OrderView::new(order);
+        let is_next = codes.first().is_some_and(|code| code.items[0] == *position);
+        let render_qr: fn(&str) -> String = if is_next { render_qr_svg } else { render_qr_image };
         let tickets = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
             let code = codes.iter().find(|code| code.index == index && code.items.contains(position));
             let base = format!("/bookings/{}/tickets/{index}", order.id);
@@ -68,7 +71,7 @@ impl TicketView {
                 place: seat_details(texts, &hall, ticket.place.place),
                 kind: format_line_item(texts, &hall, &performance.sale, &ticket.place).kind,
                 price: texts.money(ticket.place.price, order.currency),
-                qr: code.filter(|code| code.items[0] == *position).map(|code| render_qr_svg(&code.code)),
+                qr: code.filter(|code| code.items[0] == *position).map(|code| render_qr(&code.code)),
                 is_series: code.is_some_and(|code| code.is_series),
                 whose: describe_recipient(texts, ticket, role).filter(|_whose| !shows_offer),
                 restriction,
@@ -99,4 +102,11 @@ pub(crate) fn seat_details(texts: Texts, hall: &HallMap, place: SeatOrArea) -> V
 /// Renders a ticket code as an SVG QR code, dark on light regardless of the page theme.
 pub(crate) fn render_qr_svg(code: &str) -> String {
     QrMatrix::encode(code).map(|code| code.to_svg_element(208)).unwrap_or_default()
+}
+
+/// Renders a code as an inline image, so that the offline copy has it and 20 performances fit the page budget.
+fn render_qr_image(code: &str) -> String {
+    let png = QrMatrix::encode(code).ok().and_then(|code| code.to_small_png().ok());
+    png.map(|png| format!("<img src=\"data:image/png;base64,{}\" alt=\"\">", BASE64.encode(&png)))
+        .unwrap_or_default()
 }
