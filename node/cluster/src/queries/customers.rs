@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::reports::purchase_rows::PurchaseRows;
 
 /// A position in a list of customers or of their orders: the time and id of a purchase. It contains no personal data.
 pub type CustomerCursor = (u64, OrderId);
@@ -44,7 +45,8 @@ pub struct Customer {
 pub struct CustomerOrders {
     /// Newest first.
     pub orders: Vec<Order>,
-    /// Their tickets that were used for entry.
+    /// Their tickets that were used for entry. A list [per purchase](CustomerOrdersQuery::per_purchase) has at least those
+    /// of all orders of its purchases.
     pub used_tickets: Vec<TicketId>,
     /// Set if older orders follow.
     pub next: Option<CustomerCursor>,
@@ -65,6 +67,8 @@ pub type IndexedCustomerTotals = Indexed<CustomerTotalsQuery>;
 pub struct CustomerOrdersQuery {
     email: String,
     selects_consents: bool,
+    #[serde(default)]
+    is_per_purchase: bool,
     after: Option<CustomerCursor>,
     limit: usize,
 }
@@ -101,7 +105,13 @@ impl CustomerOrdersQuery {
     /// Selects the purchases behind the cursor `after`.
     #[must_use]
     pub fn purchases(email: &str, after: Option<CustomerCursor>, limit: usize) -> Self {
-        Self { email: email.to_lowercase(), selects_consents: false, after, limit }
+        Self { email: email.to_lowercase(), selects_consents: false, is_per_purchase: false, after, limit }
+    }
+
+    /// Selects only the customer's oldest order of each purchase. Nodes of earlier releases ignore it.
+    #[must_use]
+    pub fn per_purchase(self) -> Self {
+        Self { is_per_purchase: true, ..self }
     }
 
     /// Selects the orders that store marketing consent, including unpaid ones.
@@ -156,6 +166,7 @@ impl Replica {
         query: CustomerOrdersQuery,
     ) -> (CustomerOrders, Gaps) {
         let (limit, mut page) = (query.limit, CustomerOrders::default());
+        let is_per_purchase = query.is_per_purchase;
         let (groups, gaps) = self.query_index(selection, query).await;
         let position = |order: &Order| (order.placed_at_ms, order.id);
         for group in groups {
@@ -168,7 +179,9 @@ impl Replica {
         if page.orders.len() > limit {
             page.orders.truncate(limit);
             page.next = page.orders.last().map(position);
-            page.used_tickets.retain(|ticket| page.orders.iter().any(|order| order.id == ticket.order()));
+            page.used_tickets.retain(|ticket| {
+                is_per_purchase || page.orders.iter().any(|order| order.id == ticket.order())
+            });
         }
         (page, gaps)
     }
@@ -212,16 +225,23 @@ impl IndexQuery for CustomerOrdersQuery {
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
         let (reader, mut page) = (CustomerReader::new(selection, index, state)?, CustomerOrders::default());
+        let mut purchases = PurchaseRows::default();
+        let rank = |order: &Order| Ok::<_, FatalError>(self.selects(order).then_some(()));
         reader.for_each_order(&self.email, self.after, &mut |order| {
-            if self.selects(&order) {
+            if self.selects(&order)
+                && (!self.is_per_purchase || purchases.is_row(&reader.ledger, &order, rank)?)
+            {
                 page.orders.push(order);
             }
-            page.orders.len() <= self.limit
+            Ok(page.orders.len() <= self.limit)
         })?;
         for order in &page.orders {
-            // An order has at most 200 tickets, so the position fits in a `u8`.
-            let used = reader.ledger.used_tickets(order)?;
-            page.used_tickets.extend(used.into_iter().map(|position| order.id.ticket(position as u8)));
+            let purchase = if self.is_per_purchase { reader.ledger.purchase(order.id)? } else { None };
+            for order in purchase.as_ref().map_or(std::slice::from_ref(order), |all| all.orders.as_slice()) {
+                // An order has at most 200 tickets, so the position fits in a `u8`.
+                let used = reader.ledger.used_tickets(order)?;
+                page.used_tickets.extend(used.into_iter().map(|position| order.id.ticket(position as u8)));
+            }
         }
         Ok(page)
     }
@@ -260,12 +280,12 @@ impl<'r> CustomerReader<'r> {
                     customer.last_purchase = Some((order.placed_at_ms, order.id));
                     customer.last_performance = Some(order.performance);
                     customer.name = order.buyer.name;
-                    return false;
+                    return Ok(false);
                 }
                 for sums in &mut totals {
                     sums.subtract(&order);
                 }
-                true
+                Ok(true)
             })?;
         }
         for sums in totals.iter().filter(|sums| sums.purchases > 0) {
@@ -281,11 +301,11 @@ impl<'r> CustomerReader<'r> {
         &self,
         email: &str,
         after: Option<CustomerCursor>,
-        on_order: &mut dyn FnMut(Order) -> bool,
+        on_order: &mut dyn FnMut(Order) -> Result<bool, FatalError>,
     ) -> Result<(), FatalError> {
         self.index.for_each_order_of_buyer(&self.scopes, email, &cursor_position(after), &mut |position| {
             Ok(match self.ledger.order(split_recency(&position).1)? {
-                Some(order) if order.buyer.email.to_lowercase() == email => on_order(order),
+                Some(order) if order.buyer.email.to_lowercase() == email => on_order(order)?,
                 Some(_) | None => true,
             })
         })

@@ -42,6 +42,9 @@ pub struct OrderFilter {
     /// Only imported orders, which match no [`channel`](Self::channel). Nodes below feature level 18 ignore it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_imported: bool,
+    /// Lists only one order of each purchase: the oldest of its closest matches. Nodes of earlier releases ignore it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_per_purchase: bool,
 }
 
 impl OrderFilter {

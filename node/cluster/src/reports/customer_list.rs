@@ -274,7 +274,7 @@ impl CandidatesQuery {
                 }
                 reader.for_each_order(&email, None, &mut |other| {
                     latest = is_purchase(&other, self.as_of_ms).then_some(other.id);
-                    latest.is_none()
+                    Ok(latest.is_none())
                 })?;
                 if latest == Some(order.id) {
                     orders.push((position, email));

@@ -10,6 +10,7 @@ mod name_search;
 pub(crate) mod order_listing;
 pub mod order_rate;
 pub mod order_search;
+pub(crate) mod purchase_rows;
 mod references;
 pub mod revenue;
 pub mod sales;

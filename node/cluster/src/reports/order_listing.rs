@@ -12,9 +12,10 @@ use marquee_state::sales_index::{KeyRange, SalesIndex, Scope, View};
 use super::keywords::names_seat;
 use super::name_search::{NameMatch, NameSearch};
 use super::order_search::{Keywords, SeatLabelCache, needs_scan, referenced_orders};
+use super::purchase_rows::PurchaseRows;
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::queries::indexed::Selection;
-use crate::queries::order_list::{GroupOrders, OrderListCursor, OrderListQuery};
+use crate::queries::order_list::{GroupOrders, OrderFilter, OrderListCursor, OrderListQuery};
 use crate::replica::Failure;
 
 // The kinds of match, best first.
@@ -34,44 +35,90 @@ pub(crate) fn read_page(
         index,
         ledger,
         scopes: index.scopes(View::Orders, &selection.venues, selection.seller)?,
-        lists: query.filter.lists(),
+        matcher: Matcher::new(query, index, ledger)?,
+        purchases: PurchaseRows::default(),
         position: query.after.0.to_vec(),
-        referenced: Vec::new(),
         rejected: 0,
         page: GroupOrders::default(),
     };
     let text = query.filter.words.trim();
-    let (words, mut seats) = (Keywords::new(text), SeatLabelCache::default());
     if text.is_empty() {
-        listing.add_newest(&mut |_order| Ok(true))?;
-    } else if !words.is_empty() {
+        listing.add_newest()?;
+    } else if !listing.matcher.words.is_empty() {
         listing.add_referenced(selection)?;
-        // A search that began as a scan stays one, even if the performance has grown since.
-        if let Some(performance) = query.filter.performance
-            && (query.after.0.starts_with(&[SCANNED]) || needs_scan(index, ledger, performance, text)?)
-        {
-            listing.add_newest(&mut |order| seats.matches(ledger, order, &words))?;
-        } else {
+        if listing.matcher.names.is_some() {
             let search = NameSearch::new(text);
             listing.add_phrases(&search)?;
             listing.add_scattered(&search)?;
-            // Within an event, sections and parts of words match too.
-            if names_seat(text) || query.filter.event.is_some() {
-                listing.add_newest(&mut |order| {
-                    Ok(seats.matches(ledger, order, &words)? && best_match(&search, order).is_none())
-                })?;
-            }
+        }
+        if listing.matcher.is_scanning {
+            listing.add_newest()?;
         }
     }
     Ok(listing.page)
 }
 
+/// Decides whether and how an order matches a query.
+struct Matcher<'l> {
+    filter: &'l OrderFilter,
+    lists: Vec<OrderList>,
+    words: Keywords,
+    /// The orders that the query names by number.
+    referenced: Vec<Recency>,
+    /// `None` if the search does not use the index of names.
+    names: Option<NameSearch>,
+    /// Whether seats, sections and parts of words match too.
+    is_scanning: bool,
+    seats: SeatLabelCache,
+}
+
+impl<'l> Matcher<'l> {
+    fn new(query: &'l OrderListQuery, index: &SalesIndex, ledger: &Reader<'_>) -> Result<Self, Failure> {
+        let filter = &query.filter;
+        let text = filter.words.trim();
+        let words = Keywords::new(text);
+        let is_only_scanning = match filter.performance {
+            _ if words.is_empty() => true,
+            // A search that began as a scan stays one, even if the performance has grown since.
+            Some(performance) => {
+                query.after.0.starts_with(&[SCANNED]) || needs_scan(index, ledger, performance, text)?
+            }
+            None => false,
+        };
+        Ok(Self {
+            filter,
+            lists: filter.lists(),
+            words,
+            referenced: Vec::new(),
+            names: (!is_only_scanning).then(|| NameSearch::new(text)),
+            is_scanning: is_only_scanning || names_seat(text) || filter.event.is_some(),
+            seats: SeatLabelCache::default(),
+        })
+    }
+
+    /// Returns the order's position without its [`Recency`], or `None` if the order does not match.
+    fn prefix(&mut self, ledger: &Reader<'_>, order: &Order) -> Result<Option<Vec<u8>>, Failure> {
+        if !self.filter.sold_ms().contains(&order.placed_at_ms)
+            || !self.lists.iter().all(|list| OrderList::of(order).contains(list))
+        {
+            return Ok(None);
+        }
+        if self.referenced.contains(&recency(order.placed_at_ms, order.id)) {
+            return Ok(Some(vec![REFERENCE]));
+        }
+        Ok(match self.names.as_ref().and_then(|search| best_match(search, order)) {
+            Some(NameMatch::Phrase(term)) => Some([&[PHRASE], &term[..]].concat()),
+            Some(NameMatch::Scattered) => Some(vec![SCATTERED]),
+            None if !self.is_scanning => None,
+            None => (self.words.is_empty() || self.seats.matches(ledger, order, &self.words)?)
+                .then(|| vec![SCANNED]),
+        })
+    }
+}
+
 fn best_match(search: &NameSearch, order: &Order) -> Option<NameMatch> {
     Person::all_of(order).iter().filter_map(|person| search.check(person)).min()
 }
-
-/// Decides whether a candidate is listed at its position.
-type Check<'c> = &'c mut dyn FnMut(&Order) -> Result<bool, Failure>;
 
 /// A page that is being filled. Candidates are offered in the order of their positions.
 struct Listing<'l, 't> {
@@ -79,11 +126,10 @@ struct Listing<'l, 't> {
     index: &'l SalesIndex,
     ledger: &'l Reader<'t>,
     scopes: Vec<Scope>,
-    lists: Vec<OrderList>,
+    matcher: Matcher<'l>,
+    purchases: PurchaseRows,
     /// The position of the last candidate, or the cursor. It ends with a [`Recency`].
     position: Vec<u8>,
-    /// The orders that the query names by number.
-    referenced: Vec<Recency>,
     rejected: usize,
     page: GroupOrders,
 }
@@ -98,19 +144,24 @@ impl Listing<'_, '_> {
         self.is_full() || self.position.first().is_some_and(|current| *current > kind)
     }
 
-    /// Adds the order at the position `prefix` + `candidate` if it passes the filter and `check`. Without a check, the
-    /// candidate is rejected unread.
-    fn offer(&mut self, prefix: &[u8], candidate: &Recency, check: Option<Check<'_>>) -> Result<(), Failure> {
+    /// Returns whether the order is listed among the matches with this `prefix`.
+    fn is_listed(&mut self, prefix: &[u8], order: &Order) -> Result<bool, Failure> {
+        let mut rank = |order: &Order| self.matcher.prefix(self.ledger, order);
+        Ok(rank(order)?.as_deref() == Some(prefix)
+            && (!self.query.filter.is_per_purchase || self.purchases.is_row(self.ledger, order, rank)?))
+    }
+
+    /// Adds the order if it is listed at the position `prefix` + `candidate`. Unless `may_match`, the candidate is
+    /// rejected unread.
+    fn offer(&mut self, prefix: &[u8], candidate: &Recency, may_match: bool) -> Result<(), Failure> {
         let (position, (placed_at_ms, id)) = ([prefix, &candidate[..]].concat(), split_recency(candidate));
         if self.is_full() || position <= self.position {
             return Ok(());
         }
-        if let Some(check) = check
+        if may_match
             && self.query.filter.sold_ms().contains(&placed_at_ms)
-            && !self.referenced.contains(candidate)
             && let Some(order) = self.ledger.order(id)?
-            && self.lists.iter().all(|list| OrderList::of(&order).contains(list))
-            && check(&order)?
+            && self.is_listed(prefix, &order)?
         {
             if self.page.orders.len() == self.query.limit {
                 self.page.stopped_at = Some(OrderListCursor(self.position.clone().into()));
@@ -140,11 +191,10 @@ impl Listing<'_, '_> {
             }
         }
         candidates.sort_unstable();
+        self.matcher.referenced.clone_from(&candidates);
         for candidate in &candidates {
-            let check: Check<'_> = &mut |_order| Ok(true);
-            self.offer(&[REFERENCE], candidate, Some(check))?;
+            self.offer(&[REFERENCE], candidate, true)?;
         }
-        self.referenced = candidates;
         Ok(())
     }
 
@@ -172,8 +222,7 @@ impl Listing<'_, '_> {
                 if !may_match && matches!(rows.peek(), Some(Ok(next)) if next.key().starts_with(&key)) {
                     continue;
                 }
-                let check: Check<'_> = &mut |order| Ok(best_match(search, order) == here);
-                self.offer(&prefix, &posting.order, may_match.then_some(check))?;
+                self.offer(&prefix, &posting.order, may_match)?;
             }
         }
         Ok(())
@@ -192,13 +241,12 @@ impl Listing<'_, '_> {
         })?;
         candidates.sort_unstable();
         for candidate in &candidates {
-            let check: Check<'_> = &mut |order| Ok(best_match(search, order) == Some(NameMatch::Scattered));
-            self.offer(&[SCATTERED], candidate, Some(check))?;
+            self.offer(&[SCATTERED], candidate, true)?;
         }
         Ok(())
     }
 
-    fn add_newest(&mut self, check: Check<'_>) -> Result<(), Failure> {
+    fn add_newest(&mut self) -> Result<(), Failure> {
         let mut after: Option<Recency> =
             self.position.strip_prefix(&[SCANNED]).and_then(<[u8]>::first_chunk).copied();
         if after.is_none() && self.is_past(SCATTERED) {
@@ -209,7 +257,7 @@ impl Listing<'_, '_> {
         loop {
             let candidates = self.newest_candidates(after, count)?;
             for candidate in &candidates {
-                self.offer(&[SCANNED], candidate, Some(&mut *check))?;
+                self.offer(&[SCANNED], candidate, true)?;
             }
             if self.is_full() || candidates.len() < count {
                 return Ok(());
@@ -224,7 +272,7 @@ impl Listing<'_, '_> {
         let read =
             |lists: &[OrderList]| self.index.newest_orders(&self.scopes, lists, &sold_ms, after, count);
         let mut sparsest = Vec::new();
-        for list in self.lists.iter().filter(|list| list.is_stored()) {
+        for list in self.matcher.lists.iter().filter(|list| list.is_stored()) {
             let candidates = read(&[*list])?;
             if candidates.len() < count {
                 return Ok(candidates);

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use super::keywords::Keywords;
 use super::keywords::names_seat;
 use super::name_search::NameSearch;
+use super::purchase_rows::PurchaseRows;
 pub use super::references::referenced_orders;
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::replica::Failure;
@@ -121,8 +122,51 @@ pub fn search_orders_with(
     query: &OrderSearchQuery,
     indexed: &IndexedMatches,
 ) -> Result<OrderSearchPage, Failure> {
-    let mut found = OrderSearchPage::default();
     let mut halls = SeatLabelCache::default();
+    scan(ledger, query, indexed, &mut |order| is_match(ledger, query, indexed, &mut halls, order))
+}
+
+/// Like [`search_orders_with`], but returns only the matching order with the lowest `rank` of each purchase. `rank` must
+/// be the same for every page, and `None` for an order that no page lists.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn search_purchases<R: Ord>(
+    ledger: &Reader<'_>,
+    query: &OrderSearchQuery,
+    indexed: &IndexedMatches,
+    rank: impl Fn(&Order) -> Option<R>,
+) -> Result<OrderSearchPage, Failure> {
+    let mut halls = SeatLabelCache::default();
+    let mut purchases = PurchaseRows::default();
+    let mut rank_match = |order: &Order| -> Result<Option<R>, Failure> {
+        Ok(if is_match(ledger, query, indexed, &mut halls, order)? { rank(order) } else { None })
+    };
+    scan(ledger, query, indexed, &mut |order| {
+        Ok(rank_match(order)?.is_some() && purchases.is_row(ledger, order, &mut rank_match)?)
+    })
+}
+
+fn is_match(
+    ledger: &Reader<'_>,
+    query: &OrderSearchQuery,
+    indexed: &IndexedMatches,
+    halls: &mut SeatLabelCache,
+    order: &Order,
+) -> Result<bool, Failure> {
+    match indexed.get(&order.performance) {
+        Some(ids) => Ok(ids.contains(&order.id)),
+        None => Ok(query.words.is_empty() || halls.matches(ledger, order, &query.words)?),
+    }
+}
+
+fn scan(
+    ledger: &Reader<'_>,
+    query: &OrderSearchQuery,
+    indexed: &IndexedMatches,
+    is_listed: &mut dyn FnMut(&Order) -> Result<bool, Failure>,
+) -> Result<OrderSearchPage, Failure> {
+    let mut found = OrderSearchPage::default();
     let mut looked = 0;
     let mut after = query.after;
     for performance in &query.performances {
@@ -144,7 +188,7 @@ pub fn search_orders_with(
                 }
                 looked += 1;
                 after = order.id;
-                if do_all_match || halls.matches(ledger, &order, &query.words)? {
+                if is_listed(&order)? {
                     found.orders.push(order);
                 }
             }

@@ -1,12 +1,14 @@
 //! Finds orders and reservations for counter and door staff. It reads only the office's ledger and this node's
 //! catalog copy, so it works offline. The functions block; call them on a blocking thread.
 
+use std::collections::BTreeMap;
+
 use marquee_cluster::queries::indexed::{IndexQuery, Selection};
 use marquee_cluster::queries::reservations::ReservationQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{
     IndexedMatches, Keywords, OrderSearchQuery, START_CURSOR, indexed_matches, needs_scan, referenced_orders,
-    search_orders_with,
+    search_orders_with, search_purchases,
 };
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
@@ -43,12 +45,13 @@ pub struct Matches {
 
 impl Matches {
     fn new(mut orders: Vec<Order>, reservations: Vec<OpenReservation>) -> Self {
-        orders.retain(|order| {
-            order.awaits_transfer()
-                || order.tickets.iter().all(|ticket| ticket.status != TicketStatus::Pending)
-        });
+        orders.retain(is_findable);
         Self { orders, reservations }
     }
+}
+
+fn is_findable(order: &Order) -> bool {
+    order.awaits_transfer() || order.tickets.iter().all(|ticket| ticket.status != TicketStatus::Pending)
 }
 
 /// Looks up `text` as a booking number, invoice number, transfer reference, or an imported order's number or barcode.
@@ -101,6 +104,38 @@ pub fn find_in_venue(
     cursor: Option<VenueCursor>,
     limit: usize,
 ) -> Result<(Matches, Option<VenueCursor>), Failure> {
+    search_venue(replica, office, preferred, text, cursor, PageLimit::Orders(limit))
+}
+
+/// Like [`find_in_venue`], but returns one order of each purchase: its first match that has valid tickets, or else its
+/// first match.
+pub fn find_purchases(
+    replica: &Replica,
+    office: OfficeId,
+    preferred: Option<PerformanceId>,
+    text: &str,
+    cursor: Option<VenueCursor>,
+    limit: usize,
+) -> Result<(Matches, Option<VenueCursor>), Failure> {
+    search_venue(replica, office, preferred, text, cursor, PageLimit::Purchases(limit))
+}
+
+/// The size of a page, and the unit that it lists.
+#[derive(Clone, Copy)]
+enum PageLimit {
+    Orders(usize),
+    Purchases(usize),
+}
+
+fn search_venue(
+    replica: &Replica,
+    office: OfficeId,
+    preferred: Option<PerformanceId>,
+    text: &str,
+    cursor: Option<VenueCursor>,
+    page_limit: PageLimit,
+) -> Result<(Matches, Option<VenueCursor>), Failure> {
+    let (PageLimit::Orders(limit) | PageLimit::Purchases(limit)) = page_limit;
     let (now_ms, first, after) = cursor.unwrap_or_else(|| (replica.now_ms(), (0, 0, PerformanceId(0)), None));
     let (words, snapshot) = (Keywords::new(text), replica.snapshot()?);
     let (ledger, index) = (snapshot.ledger()?, snapshot.sales_index()?);
@@ -130,6 +165,8 @@ pub fn find_in_venue(
     }
     positions.sort_unstable();
     positions.dedup();
+    let searched: BTreeMap<PerformanceId, SearchPosition> =
+        positions.iter().map(|position| (position.2, *position)).collect();
     positions.retain(|position| *position >= first);
     // The cursor's performance may have been rescheduled since.
     let after = after.filter(|_order| positions.first() == Some(&first));
@@ -146,7 +183,13 @@ pub fn find_in_venue(
         }
     }
     let query = OrderSearchQuery { performances, after: after.unwrap_or(START_CURSOR), words, limit };
-    let page = search_orders_with(&ledger, &query, &indexed)?;
+    let page = match page_limit {
+        PageLimit::Orders(_) => search_orders_with(&ledger, &query, &indexed)?,
+        PageLimit::Purchases(_) => search_purchases(&ledger, &query, &indexed, |order| {
+            let position = searched.get(&order.performance).filter(|_position| is_findable(order))?;
+            Some((order.valid_tickets().next().is_none(), *position))
+        })?,
+    };
     let stopped_in =
         page.next.and_then(|(last, _order)| query.performances.iter().position(|id| *id == last));
     if let Some(index) = stopped_in {

@@ -93,10 +93,20 @@ impl SalesService {
         after: Option<CustomerCursor>,
         limit: usize,
     ) -> (Customer, CustomerOrders, Gaps) {
+        self.customer_page(grant, email, CustomerOrdersQuery::purchases(email, after, limit)).await
+    }
+
+    /// Like [`customer_purchases`](Self::customer_purchases), with the orders that `query` selects.
+    pub async fn customer_page(
+        &self,
+        grant: &Grant,
+        email: &str,
+        query: CustomerOrdersQuery,
+    ) -> (Customer, CustomerOrders, Gaps) {
         let (replica, selection) = (&self.0.replica, self.customer_selection(grant));
         let ((mut totals, mut gaps), (purchases, purchase_gaps)) = join(
             replica.customer_totals(&selection, vec![email.to_lowercase()], u64::MAX),
-            replica.customer_orders(&selection, CustomerOrdersQuery::purchases(email, after, limit)),
+            replica.customer_orders(&selection, query),
         )
         .await;
         gaps.merge(purchase_gaps);

@@ -102,6 +102,15 @@ impl SellerOrders {
         Ok(Self { context, parts: parts.collect() })
     }
 
+    /// Lists one order of each purchase that has a selected order.
+    #[must_use]
+    pub fn per_purchase(mut self) -> Self {
+        for (_selection, filter) in &mut self.parts {
+            filter.is_per_purchase = true;
+        }
+        self
+    }
+
     /// Returns the keys of the questions that were answered for the selected event, or else around the selected days.
     ///
     /// # Errors

@@ -1,6 +1,6 @@
 //! Order lists and order search for organizers and support staff.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -21,7 +21,7 @@ use marquee_state::partition::Partition;
 use super::scope::OrganizerScope;
 use crate::selling::SalesService;
 
-/// The maximum number of orders returned.
+/// The maximum number of results. A search by e-mail address counts purchases, and the others count orders.
 pub const MAX_RESULTS: usize = 30;
 /// The number of an e-mail address's orders that are read at a time. Some may belong to other buyers who
 /// transferred a ticket to it.
@@ -144,7 +144,7 @@ impl SalesService {
                     has_email(&order.buyer, address) && self.belongs_to_seller(order, seller)
                 }));
             }
-            if found.is_partial || found.orders.len() > MAX_RESULTS {
+            if found.is_partial || found.purchase_ids().len() > MAX_RESULTS {
                 break;
             }
         }
@@ -169,11 +169,17 @@ impl OrderMatches {
             .ok()
     }
 
-    /// Sorts the orders newest first and truncates them to `MAX_RESULTS`.
+    fn purchase_ids(&self) -> BTreeSet<OrderId> {
+        self.orders.iter().map(Order::purchase_id).collect()
+    }
+
+    /// Sorts the orders newest first, and keeps those of the newest `MAX_RESULTS` purchases.
     fn sort_and_truncate(mut self) -> Self {
         self.orders.sort_by_key(|order| std::cmp::Reverse(order.id));
-        self.is_partial |= self.orders.len() > MAX_RESULTS;
-        self.orders.truncate(MAX_RESULTS);
+        if let Some(dropped) = self.purchase_ids().into_iter().nth_back(MAX_RESULTS) {
+            self.is_partial = true;
+            self.orders.retain(|order| order.purchase_id() > dropped);
+        }
         self
     }
 }
