@@ -11,7 +11,7 @@ use crate::sales_fixture::{BUYER, ORGANIZER, PASSWORD, STRANGER, SalesFixture};
 use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 
 /// Returns a browser signed in with the given staff roles.
-fn staff_browser<'s>(show: &'s SalesFixture, roles: &[Role]) -> Browser<'s> {
+pub(crate) fn staff_browser<'s>(show: &'s SalesFixture, roles: &[Role]) -> Browser<'s> {
     let mut browser = Browser::new(&show.house);
     let now_ms = show.house.app.now_ms();
     let roles = roles.iter().copied().collect();

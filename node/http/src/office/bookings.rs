@@ -19,12 +19,14 @@ use marquee_services::office::search::{self, Matches};
 use marquee_services::office::tills::Clerk;
 use marquee_services::office::{door, read_ledger};
 use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
+use super::purchases::OfficePurchase;
 use super::quotes::quote_return;
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
@@ -32,6 +34,7 @@ use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor}
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
+use crate::selling::purchase_details::PurchaseDetails;
 use crate::selling::purchase_summary::PurchaseSummary;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
 use crate::{App, Problem, api::display_text, routes, selling::guest_tokens};
@@ -92,6 +95,9 @@ pub(super) struct OfficeBooking {
     /// The purchase that the booking belongs to. Returned only when counter staff search.
     #[serde(skip_serializing_if = "Option::is_none")]
     purchase: Option<PurchaseSummary>,
+    /// The title, state and items of that purchase. Returned with `purchase`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    purchase_details: Option<OfficePurchase>,
     /// The most that a till's settlement can take, in minor units. Returned with `purchase`.
     #[serde(skip_serializing_if = "Option::is_none")]
     due_at_till: Option<i64>,
@@ -197,6 +203,9 @@ struct BookingSearchQuery {
     q: Option<String>,
     /// Whether to search the venue's upcoming performances, and then its past ones.
     all_performances: Option<bool>,
+    /// Whether a search of `all_performances` returns only one booking of each purchase, so that `limit` counts purchases.
+    /// That booking is the first match with valid tickets, or else the first match.
+    per_purchase: Option<bool>,
     /// Whether to include bookings that await a bank transfer. Their tickets are not valid yet.
     include_unpaid: Option<bool>,
     /// Returns only the booking or reservation that has this seat in `performance_id`. `q` is then ignored.
@@ -292,7 +301,7 @@ impl OfficeBooking {
                     name: order.holder(ticket).name.clone(),
                     is_exchanged: order.exchanged_for(usize::from(index)).is_some(),
                     is_valid: ticket.status == TicketStatus::Valid,
-                    is_printable: !order.is_card_sale()
+                    is_printable: order.kind().is_admission()
                         && order.permits(Action::Reprint, Party::Buyer, usize::from(index), false).is_ok(),
                     entries: used.entries,
                     exits: used.exits,
@@ -346,6 +355,7 @@ impl OfficeBooking {
             is_blocked: note.is_blocked,
             tickets,
             purchase: None,
+            purchase_details: None,
             due_at_till: None,
             owed_at_till: None,
         })
@@ -405,7 +415,9 @@ fn run_booking_search(
         let mut booking = OfficeBooking::new(app, order.performance.office(), order, texts, &[])?;
         if is_counter {
             let purchase = app.selling.purchase_view(order)?;
-            booking.purchase = Some(PurchaseSummary::new(app, texts, order, purchase.orders())?);
+            let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
+            booking.purchase = Some(details.money(app, texts)?);
+            booking.purchase_details = Some(OfficePurchase::new(texts, &details));
             booking.due_at_till = Some(purchase.due_at_till());
             booking.owed_at_till = Some(purchase.owed_at_till());
         }
@@ -437,7 +449,11 @@ fn find_matches(
             None,
         ));
     }
-    let numbered = search::find_by_number(replica, office, text)?.unwrap_or_default();
+    let is_per_purchase = sought.per_purchase == Some(true) && sought.all_performances == Some(true);
+    let row_of = |order: &Order| if is_per_purchase { order.purchase_id() } else { order.id };
+    let mut numbered = search::find_by_number(replica, office, text)?.unwrap_or_default();
+    let mut listed = BTreeSet::new();
+    numbered.orders.retain(|order| listed.insert(row_of(order)));
     // Another system's order number can also be a name, a seat or a phone number, so it does not end the search.
     let is_exact = numbered.orders.iter().any(|order| !order.is_imported());
     let is_first_page;
@@ -447,7 +463,8 @@ fn find_matches(
             return Ok((numbered, None));
         }
         is_first_page = cursor.is_none();
-        let (found, next) = search::find_in_venue(replica, office, performance, text, cursor, page.limit)?;
+        let find = if is_per_purchase { search::find_purchases } else { search::find_in_venue };
+        let (found, next) = find(replica, office, performance, text, cursor, page.limit)?;
         (found, next.and_then(encode_cursor))
     } else {
         let after = page.decode_cursor::<OrderId>()?;
@@ -459,7 +476,7 @@ fn find_matches(
         let (found, next) = search::find_in_performance(replica, performance, text, after, page.limit)?;
         (found, next.and_then(encode_cursor))
     };
-    found.orders.retain(|order| numbered.orders.iter().all(|listed| listed.id != order.id));
+    found.orders.retain(|order| !listed.contains(&row_of(order)));
     if is_first_page {
         found.orders = numbered.orders.into_iter().chain(found.orders).collect();
     }

@@ -26,6 +26,7 @@ mod offices;
 mod order_lines;
 pub mod phone_orders;
 mod products;
+mod purchases;
 mod quotes;
 mod receipt_layout;
 mod receipts;

@@ -1,5 +1,7 @@
 //! The summary of a purchase that the till, the back office, support and the buyer all see.
 
+use std::collections::BTreeMap;
+
 use marquee_ledger::commerce::Purchase;
 use marquee_ledger::history::{Actor, OrderAction};
 use marquee_ledger::ids::CardId;
@@ -12,6 +14,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::card_text::{card_label, refund_label};
+use super::purchase_details::{ItemState, PurchaseDetails};
 use crate::api::display_text::{format_seat, title_with_formats};
 use crate::api::start_text::format_start;
 use crate::{App, Problem};
@@ -147,6 +150,32 @@ impl CurrentBooking {
             href: None,
         }))
     }
+}
+
+/// Describes a purchase's kind and size for staff, as in "Season ticket · 4 dates · 1 canceled". It is empty for an
+/// ordinary purchase of one date.
+#[must_use]
+pub fn outline(texts: Texts, purchase: &PurchaseDetails) -> String {
+    let mut dates = BTreeMap::new();
+    for item in purchase.items.iter().filter(|item| item.date.is_some() && item.state != ItemState::Exchanged)
+    {
+        let state = dates.entry(item.order.performance).or_insert(item.state);
+        *state = item.state.min(*state);
+    }
+    let is_canceled =
+        |state: &&ItemState| matches!(state, ItemState::Canceled | ItemState::PerformanceCanceled);
+    let canceled = dates.values().filter(is_canceled).count();
+    let mut parts = Vec::new();
+    if purchase.items.iter().any(|item| item.kind.is_in_package()) {
+        parts.push(texts.t("season-ticket").into_owned());
+    }
+    if dates.len() > 1 {
+        parts.push(texts.count("org-purchase-dates", dates.len()));
+    }
+    if (1..dates.len()).contains(&canceled) {
+        parts.push(texts.count("org-purchase-canceled", canceled));
+    }
+    parts.join(" · ")
 }
 
 /// Returns the message key for a box office payment method.

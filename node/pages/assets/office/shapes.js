@@ -85,7 +85,8 @@
  * @property {boolean} [awaits_transfer]
  * @property {number} [due_at_till]
  * @property {number} [owed_at_till]
- * @property {{bookings: CurrentBooking[]} & Record<"payments" | "totals", {label: string, detail: string, amount: string}[]>} [purchase]
+ * @property {Record<"payments" | "totals", {label: string, detail: string, amount: string}[]>} [purchase]
+ * @property {{items: PurchaseItem[]} & Record<"number" | "title" | "outline" | "state_text", string>} [purchase_details]
  * @property {string} payout
  * @property {boolean} is_disputed
  * @property {string} [card_product]
@@ -104,7 +105,7 @@
 /** @typedef {{suffix: string, currency: string, balance: number, visits: ?number}} CardBalance */
 /** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
 /** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
-/** @typedef {{id: string, number: string, performance: string, seats: string[]}} CurrentBooking */
+/** @typedef {{seats: string[], has_ended: boolean, invoice_due: number} & Record<"booking_id" | "number" | "label" | "state_text", string>} PurchaseItem */
 /** @typedef {{isExchange?: boolean, online_refund?: number, gift_cards?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */

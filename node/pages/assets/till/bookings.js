@@ -6,10 +6,10 @@ import { allPages, dateWords, when } from "../office/dates.js";
 import { aside, button, check, closeDialogs, count, counted, dialog, entry, explain, field, lines, mistake, notice, permissionNeeded, readFirst } from "../office/forms.js";
 import { language, t, texts } from "../texts.js";
 import { money, tickets } from "../words.js";
-import { balanceNotices, otherBookings, purchaseSummary } from "./purchase.js";
+import { balanceNotices, invoiceWords, purchaseItems, purchaseMoney, severalItems } from "./purchase.js";
 import { askForLink, linkFields, sendFirstLink } from "./payment-link.js";
 
-/** @import { Booking, Office, Performance, Place, Reservation, Ticket } from "../office/shapes.js" */
+/** @import { Booking, Office, Performance, Place, PurchaseItem, Reservation, Ticket } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
 
 /** So long after the last letter the node is asked. */
@@ -20,7 +20,7 @@ const PAGE_SIZE = 20;
 /** A request scans a bounded number of orders. After this many requests, the clerk decides whether to search further. */
 const PAGES_MAX = 5;
 
-/** Searches all performances, starting with the selected one. Without search words, lists the selected one. @param {Counter} counter */
+/** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter */
 export function findBookings(counter) {
   const { basket: { date } } = counter;
   const search = field(t("till-find-what"), "q", { hint: t("till-find-hint") });
@@ -33,7 +33,7 @@ export function findBookings(counter) {
     const q = search.querySelector("input").value.trim();
     try {
       for (let pages = 1; ; pages++) {
-        const page = await readMatches(counter, { q, limit: String(PAGE_SIZE), all_performances: String(q !== ""), ...(date && { performance_id: date.id }), ...(cursor && { cursor }) });
+        const page = await readMatches(counter, { q, limit: String(PAGE_SIZE), all_performances: String(q !== ""), per_purchase: "true", ...(date && { performance_id: date.id }), ...(cursor && { cursor }) });
         if (nth !== searches || !found.isConnected) return;
         entries.push(...page.reservations.map((kept) => reservationEntry(counter, kept, () => find())), ...page.items.map((booking) => bookingEntry(counter, booking)));
         cursor = page.next;
@@ -145,24 +145,24 @@ function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
   const owed = booking.owed + (booking.owed_at_till ?? 0);
   const content = booking.card_product ? `${valid.length} × ${booking.card_product}` : `${tickets(valid.length)} · ${valid[0]?.place}`;
+  const purchase = booking.purchase_details;
+  const items = severalItems(booking);
+  const current = valid.length === 0 && items.find((item) => !item.has_ended);
+  const due = items.length > 0 ? items.reduce((sum, item) => sum + item.invoice_due, 0) : booking.invoice_due;
   const details = [
-    booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? content : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)),
-    ...(valid.length > 0 || !booking.tickets.some((ticket) => ticket.is_exchanged) ? [] : otherBookings(booking)).map(({ number, performance }) => t("till-current-booking", { number, performance })),
-    booking.is_disputed && t("till-disputed"), booking.invoice_due > 0 && !booking.awaits_transfer && invoiceWords(booking),
+    purchase?.outline, booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? content : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)),
+    current && t("till-current-booking", { number: current.number, performance: current.label }),
+    booking.is_disputed && t("till-disputed"), due > 0 && !booking.awaits_transfer && invoiceWords(due, booking),
     booking.is_blocked && t("till-blocked"), owed && `${t("till-owed")}: ${money(owed, booking.currency)}`,
   ];
-  return entry(booking.name || booking.number, details, button(t("till-show"), () => showBooking(counter, booking)));
+  const title = [booking.name || booking.number, purchase?.outline && purchase.title].filter(Boolean).join(" · ");
+  return entry(title, details, button(t("till-show"), () => showBooking(counter, booking)));
 }
 
 /** Says why tickets are not valid. @param {Booking} booking @param {boolean} [isExchanged] */
 function invalidReason(booking, isExchanged) {
   if (booking.awaits_transfer) return t("till-awaits-transfer");
   return isExchanged ? t("till-exchanged") : t("till-cancelled");
-}
-
-/** @param {Booking} booking */
-function invoiceWords(booking) {
-  return t("till-invoice-due", { amount: money(booking.invoice_due, booking.currency) });
 }
 
 /** @param {Counter} counter @param {Booking} booking */
@@ -184,16 +184,27 @@ function showBooking(counter, booking) {
     if (chosen.length === 0) throw mistake(t("till-tick"));
     takeBack(chosen);
   };
+  const items = severalItems(booking);
+  const isOneOfDates = !booking.card_product && items.filter((item) => item.seats.length > 0).length > 1;
   const actions = [
-    button(t("till-hand-out"), () => counter.ring("handouts", { booking_id: booking.id }), { look: "" }),
-    button(t("till-take-back"), takeChosen, { look: "quiet" }),
+    button(isOneOfDates ? t("till-hand-out-date") : t("till-hand-out"), () => counter.ring("handouts", { booking_id: booking.id }), { look: "" }),
+    button(isOneOfDates ? t("till-take-back-date") : t("till-take-back"), takeChosen, { look: "quiet" }),
     button(t("till-note"), () => leaveNote(counter, booking), { look: "quiet" }),
   ];
   actions[0].disabled = till.awaitsCard(booking.id) || !booking.tickets.some((ticket) => ticket.is_printable);
   actions[1].disabled = !mayReturn;
   actions[0].autofocus = true;
-  dialog(booking.name || booking.number, [
-    aside(booking.number, booking.performanceLabel, booking.tender !== "online" && texts.word("till-tender", booking.tender)),
+  const open = async (/** @type {PurchaseItem} */ item) => {
+    const { items: [other] } = await readMatches(counter, { q: item.booking_id });
+    shown.close();
+    showBooking(counter, other);
+  };
+  const purchase = booking.purchase_details;
+  const opened = items.find((item) => item.booking_id === booking.id);
+  const shown = dialog(booking.name || booking.number, [
+    purchase && (purchase.outline || opened) ? aside(purchase.title, purchase.outline, purchase.state_text) : null,
+    opened ? make("h3", { "data-testid": "opened-item" }, opened.label) : null,
+    aside(booking.number, !opened && booking.performanceLabel, booking.tender !== "online" && texts.word("till-tender", booking.tender)),
     till.awaitsCard(booking.id) ? notice("warn", t("office-refused-cards-open")) : null,
     booking.is_disputed ? notice("bad", t("office-refused-payment-disputed")) : null,
     ...balanceNotices(counter, booking),
@@ -202,8 +213,10 @@ function showBooking(counter, booking) {
     ...bookingNotes(booking, t("door-add-ons")).map((text) => notice("", text)),
     booking.owed > 0 ? notice("warn", `${t("till-owed")}: ${money(booking.owed, booking.currency)}`, till.may("refund") ? button(t("till-pay-out"), () => takeBack([])) : null) : null,
     make("div", { class: "stack-s" }, ...boxes, aside(mayReturn && hasValid && t("till-tick"), missing && permissionNeeded(missing))),
-    purchaseSummary(booking, async ({ id }) => showBooking(counter, (await readMatches(counter, { q: id })).items[0])),
+    opened ? null : purchaseMoney(booking),
   ], { isWide: true, others: hasValid ? actions : [] });
+  // The list follows the buttons, so that they stay on the first screen with the item that they act on.
+  if (opened) shown.querySelector("form").append(purchaseItems(booking, open), purchaseMoney(booking));
 }
 
 /** @param {Counter} counter @param {Booking} booking */

@@ -1,36 +1,58 @@
-/** The purchase that a booking belongs to: its summary, and the balances that a till can settle. */
+/** The purchase that a booking belongs to: its items, its money, and the balances that a till can settle. */
 
 import { make } from "../elements.js";
-import { button, dialog, entry, labelled, lines, mistake, notice, select } from "../office/forms.js";
+import { aside, button, dialog, entry, labelled, lines, mistake, notice, select } from "../office/forms.js";
 import { t, texts } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { readAmount } from "./amounts.js";
 import { amountField, amountOf } from "./drawer.js";
 
-/** @import { Booking, CurrentBooking } from "../office/shapes.js" */
+/** @import { Booking, PurchaseItem } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
 
 /**
- * Returns the purchase's other bookings that have valid tickets.
+ * Returns the items of a booking's purchase, or none if the booking is the only one.
  * @param {Booking} booking
- * @returns {CurrentBooking[]}
+ * @returns {PurchaseItem[]}
  */
-export function otherBookings({ id, purchase }) {
-  return purchase?.bookings.filter((other) => other.id !== id) ?? [];
+export function severalItems(booking) {
+  const items = booking.purchase_details?.items ?? [];
+  return items.length > 1 ? items : [];
 }
 
 /**
- * Lists the purchase's other tickets, its payments and its refunds.
+ * Lists the items of a purchase, with buttons that open the others.
  * @param {Booking} booking
- * @param {(other: CurrentBooking) => unknown} open
+ * @param {(item: PurchaseItem) => unknown} open
+ * @returns {HTMLElement}
+ */
+export function purchaseItems(booking, open) {
+  const items = severalItems(booking).map((item) => entry(
+    item.label,
+    [item.state_text, ...item.seats, item.invoice_due > 0 && invoiceWords(item.invoice_due, booking)],
+    item.booking_id === booking.id ? aside(t("till-booking-open")) : button(t("till-open-booking", { number: item.number }), () => open(item)),
+  ));
+  return make("div", { class: "stack-s", "data-testid": "purchase-items" }, make("h3", {}, t("till-purchase-items")), lines(items, ""));
+}
+
+/**
+ * Lists the purchase's payments and refunds.
+ * @param {Booking} booking
  * @returns {?HTMLElement}
  */
-export function purchaseSummary(booking, open) {
-  if (!booking.purchase) return null;
-  const { payments, totals } = booking.purchase;
-  const bookings = otherBookings(booking).map((other) => entry(other.performance, other.seats, button(t("till-open-booking", { number: other.number }), () => open(other))));
-  const amounts = [...payments, ...totals].map(({ label, detail, amount }) => entry(label, [detail], make("span", { class: "money" }, amount)));
-  return make("div", { "data-testid": "purchase" }, lines([...bookings, ...amounts], ""));
+export function purchaseMoney({ purchase }) {
+  if (!purchase) return null;
+  const amounts = [...purchase.payments, ...purchase.totals].map(({ label, detail, amount }) => entry(label, [detail], make("span", { class: "money" }, amount)));
+  return make("div", { "data-testid": "purchase" }, lines(amounts, ""));
+}
+
+/**
+ * @param {number} due the unpaid amount, in minor units
+ * @param {Booking} booking
+ * @returns {string}
+ */
+export function invoiceWords(due, { currency }) {
+  return t("till-invoice-due", { amount: money(due, currency) });
 }
 
 /**
@@ -43,7 +65,7 @@ export function balanceNotices(counter, booking) {
   const { currency, due_at_till: due = 0, owed_at_till: owed = 0 } = booking;
   const take = due > 0 ? button(t("till-take-payment"), () => settle(counter, booking, due)) : null;
   const payOut = counter.till.may("refund") ? button(t("till-pay-out"), () => settle(counter, booking, -owed)) : null;
-  const unpaid = booking.awaits_transfer ? t("till-awaits-transfer") : t("till-invoice-due", { amount: money(booking.invoice_due, currency) });
+  const unpaid = booking.awaits_transfer ? t("till-awaits-transfer") : invoiceWords(booking.invoice_due, booking);
   return [
     booking.awaits_transfer || booking.invoice_due > 0 ? notice("warn", unpaid, take) : null,
     owed > 0 ? notice("warn", `${t("till-owed")}: ${money(owed, currency)}`, payOut) : null,

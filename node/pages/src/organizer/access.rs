@@ -88,17 +88,22 @@ impl OrganizerContext {
         showing: &PerformanceDetails,
         when: &FormattedTime,
     ) -> Vec<Breadcrumb> {
-        if self.helps {
-            return vec![Breadcrumb::new("/support", self.localizer.t("support-desk"))];
-        }
-        if showing.is_undated() {
-            let orders = Breadcrumb::new("/organizer/orders", self.localizer.t("org-orders"));
-            return vec![Breadcrumb::dashboard(&self.localizer), orders];
+        if self.helps || showing.is_undated() {
+            return self.purchase_breadcrumbs();
         }
         let mut trail = Breadcrumb::performance_trail(&self.localizer, showing, when);
         let here = format!("/organizer/performances/{}", showing.performance.id);
         trail.push(Breadcrumb::new(format!("{here}/orders"), self.localizer.t("org-orders")));
         trail
+    }
+
+    /// Returns the breadcrumbs of an order page that belongs to no single performance.
+    pub(super) fn purchase_breadcrumbs(&self) -> Vec<Breadcrumb> {
+        if self.helps {
+            return vec![Breadcrumb::new("/support", self.localizer.t("support-desk"))];
+        }
+        let orders = Breadcrumb::new("/organizer/orders", self.localizer.t("org-orders"));
+        vec![Breadcrumb::dashboard(&self.localizer), orders]
     }
 
     /// Returns the layout data of an order page, with the support or organizer navigation item selected.

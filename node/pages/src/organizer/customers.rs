@@ -7,13 +7,13 @@ use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
+use marquee_cluster::queries::customers::CustomerOrdersQuery;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
 use marquee_http::{Problem, kinds};
-use marquee_ledger::{BookingNumber, Order, OrderId, TicketId};
-use marquee_services::selling::order_view::OrderView;
+use marquee_ledger::{Order, OrderId, TicketId};
 use marquee_services::selling::reports::customers::Customer;
 use marquee_services::selling::use_cases::{self, ActingAs};
 use marquee_state::levels;
@@ -24,7 +24,7 @@ use serde::Deserialize;
 use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
-use super::orders::order_badge;
+use super::purchase_rows::PurchaseRow;
 use super::search::SearchHit;
 use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use super::view_models::{Badge, Breadcrumb};
@@ -69,7 +69,7 @@ struct CustomerPage {
     /// Time at which the consent was last given or withdrawn.
     consent_at: Option<FormattedTime>,
     withdraw_href: Option<String>,
-    purchases: Vec<PurchaseRow>,
+    purchases: Vec<HistoryRow>,
     next_href: Option<String>,
     gaps: Gaps,
 }
@@ -86,17 +86,13 @@ struct CustomerRow {
     consent: Badge,
 }
 
-struct PurchaseRow {
-    id: OrderId,
-    number: String,
-    title: String,
-    when: Option<FormattedTime>,
-    placed: FormattedTime,
+struct HistoryRow {
+    purchase: PurchaseRow,
     tickets: usize,
     attended: usize,
+    /// The total before refunds.
     total: String,
     refunded: String,
-    status: Badge,
 }
 
 /// The search and the filter of the list.
@@ -211,8 +207,9 @@ pub(super) async fn show_customer(
     let grant =
         app.authorize(organizer.page_context.caller.caller(), Permission::ViewOrders, Resource::sale(order))?;
     let after = page.decode_cursor()?;
-    let (customer, purchases, gaps) =
-        app.selling.customer_purchases(&grant, &order.buyer.email, after, PAGE_SIZE).await;
+    let query = CustomerOrdersQuery::purchases(&order.buyer.email, after, PAGE_SIZE).per_purchase();
+    let (customer, purchases, mut gaps) = app.selling.customer_page(&grant, &order.buyer.email, query).await;
+    let rows = PurchaseRow::list(&organizer.page_context, &purchases.orders, &mut gaps).await?;
     // An incomplete result may lack the order that has the consent.
     let can_withdraw = (customer.has_consent() || !gaps.is_empty())
         && grant.has(Permission::EditOrders)
@@ -227,10 +224,9 @@ pub(super) async fn show_customer(
             .and_then(|choice| choice.known_at_ms())
             .map(|at_ms| organizer.localizer.format_time(at_ms, &details.zone)),
         withdraw_href: can_withdraw.then(|| format!("/organizer/orders/{id}/consent-withdrawal")),
-        purchases: purchases
-            .orders
-            .iter()
-            .map(|order| PurchaseRow::new(&organizer, &purchases.used_tickets, order))
+        purchases: rows
+            .into_iter()
+            .map(|row| HistoryRow::new(&organizer.localizer, &purchases.used_tickets, row))
             .collect(),
         next_href: purchases
             .next
@@ -295,24 +291,19 @@ impl CustomerRow {
     }
 }
 
-impl PurchaseRow {
-    fn new(organizer: &OrganizerContext, used_tickets: &[TicketId], order: &Order) -> Self {
-        let localizer = &organizer.localizer;
-        let details = organizer.page_context.app.selling.performance_details_or_draft(order.performance);
-        let details = details.as_ref();
-        let zone = details.map_or(TimeZone::UTC, |details| details.zone.clone());
+impl HistoryRow {
+    fn new(localizer: &Localizer, used_tickets: &[TicketId], purchase: PurchaseRow) -> Self {
+        let orders = &purchase.orders;
+        let money = |amount: fn(&Order) -> i64| {
+            localizer.format_money(orders.iter().map(amount).sum(), orders[0].currency)
+        };
+        let is_own = |ticket: &&TicketId| orders.iter().any(|order| order.id == ticket.order());
         Self {
-            id: order.id,
-            number: BookingNumber::from(order.id).to_string(),
-            title: details.map(|details| details.event.facts.title.clone()).unwrap_or_default(),
-            when: details
-                .map(|details| localizer.format_time(details.performance.schedule.starts_at_ms, &zone)),
-            placed: localizer.format_time(order.placed_at_ms, &zone),
-            tickets: order.valid_tickets().count(),
-            attended: used_tickets.iter().filter(|ticket| ticket.order() == order.id).count(),
-            total: localizer.format_money(order.total, order.currency),
-            refunded: localizer.format_money(OrderView::new(order).refunded, order.currency),
-            status: order_badge(localizer, order),
+            tickets: orders.iter().flat_map(Order::valid_tickets).count(),
+            attended: used_tickets.iter().filter(is_own).count(),
+            total: money(|order| order.total - order.exchanged_amount()),
+            refunded: money(Order::refunded_total),
+            purchase,
         }
     }
 }

@@ -35,6 +35,8 @@
 //! | [`refund_review`] | the step that confirms a refund |
 //! | [`transfer`] | transferring tickets for their buyer |
 //! | [`order_filters`] | the filter form of the Orders tab |
+//! | [`purchase_rows`] | a purchase as one row of a list or search |
+//! | [`order_items`], [`order_money`], [`order_emails`] | the sections of the order page |
 //! | [`order_history`] | who changed an order or scanned its tickets |
 //! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
 //! | [`card_products`] | the gift cards and passes on sale |
@@ -110,10 +112,13 @@ mod localizer;
 mod logo;
 pub(crate) mod navigation;
 mod order;
+mod order_emails;
 mod order_filters;
 mod order_history;
 mod order_import;
+mod order_items;
 mod order_lines;
+mod order_money;
 mod order_payments;
 mod order_reader;
 mod orders;
@@ -126,6 +131,7 @@ mod performance_table;
 mod price_lists;
 mod promo_codes;
 mod publishing;
+mod purchase_rows;
 mod refund_review;
 mod refunds;
 mod rescheduling;
@@ -158,6 +164,8 @@ mod webhooks;
 
 use marquee_http::routing::Routes;
 use marquee_http::{App, routes};
+pub(crate) use order_items::has_remaining_dates;
+pub(crate) use purchase_rows::PurchaseRow;
 pub(crate) use refunds::can_refund;
 
 /// Builds the routes of the organizer pages.
@@ -330,7 +338,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_ORDER_REFUND_POST, refunds::issue_refund)
         .route(&routes::ORGANIZER_ORDER_EXCHANGE, exchange::show_exchange)
         .route(&routes::ORGANIZER_ORDER_EXCHANGE_POST, exchange::submit_exchange)
-        .route(&routes::ORGANIZER_ORDER_LETTERS, order::resend_or_stop_email)
+        .route(&routes::ORGANIZER_ORDER_LETTERS, order_emails::resend_or_stop_email)
         .route(&routes::ORGANIZER_ORDER_SCAN_UNDO, order::undo_scan)
         .route(&routes::ORGANIZER_ORDER_SETTLEMENT, settlement::show_settlement_form)
         .route(&routes::ORGANIZER_ORDER_SETTLEMENT_POST, settlement::submit_settlement)
@@ -360,7 +368,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::SUPPORT_ORDER_REFUND_POST, refunds::issue_refund)
         .route(&routes::SUPPORT_ORDER_EXCHANGE, exchange::show_exchange)
         .route(&routes::SUPPORT_ORDER_EXCHANGE_POST, exchange::submit_exchange)
-        .route(&routes::SUPPORT_ORDER_LETTERS, order::resend_or_stop_email)
+        .route(&routes::SUPPORT_ORDER_LETTERS, order_emails::resend_or_stop_email)
         .route(&routes::SUPPORT_ORDER_SETTLEMENT, settlement::show_settlement_form)
         .route(&routes::SUPPORT_ORDER_SETTLEMENT_POST, settlement::submit_settlement)
         .route(&routes::ORGANIZER_HALL_NEW, halls::show_new_hall)

@@ -17,6 +17,7 @@ use super::super::selling::booking::translate_reason;
 use super::localizer::Localizer;
 
 /// An entry in the order history.
+#[derive(PartialEq)]
 pub(super) struct HistoryEntry {
     pub(super) at_ms: u64,
     pub(super) text: String,
@@ -24,6 +25,8 @@ pub(super) struct HistoryEntry {
     pub(super) details: String,
     /// The ticket and key of a scan that can be undone.
     pub(super) undoable_scan: Option<(TicketId, u128)>,
+    /// Whether the entry is about the order's payment, which other orders may share.
+    pub(super) is_payment: bool,
 }
 
 /// The data that an order's history is built from.
@@ -60,16 +63,27 @@ pub(super) fn acting_accounts(order: &Order, attendance: &[TicketAttendance]) ->
 
 impl HistoryEntry {
     fn new(at_ms: u64, text: String, details: &[String]) -> Self {
-        Self { at_ms, text, details: join_details(details), undoable_scan: None }
+        Self { at_ms, text, details: join_details(details), undoable_scan: None, is_payment: false }
     }
 }
 
-impl OrderHistory<'_> {
+impl<'o> OrderHistory<'o> {
+    /// Returns the history without the records that are stored beside the order.
+    pub(super) const fn of(
+        localizer: &'o Localizer,
+        order: &'o Order,
+        names: &'o BTreeMap<AccountId, String>,
+    ) -> Self {
+        Self { localizer, order, seats: &[], attendance: &[], calls: &[], answer_changes: &[], names }
+    }
+
     /// Returns all entries, oldest first.
     pub(super) fn entries(&self) -> Vec<HistoryEntry> {
         let events = OrderView::new(self.order).history(self.attendance, self.answer_changes);
-        let mut entries: Vec<_> =
-            events.iter().filter_map(|(at_ms, event)| self.entry(*at_ms, event)).collect();
+        let entries = events.iter().filter_map(|(at_ms, event)| {
+            Some(HistoryEntry { is_payment: is_about_payment(event), ..self.entry(*at_ms, event)? })
+        });
+        let mut entries: Vec<_> = entries.collect();
         entries.extend(self.calls.iter().map(|call| self.gateway_call_entry(call)));
         entries.sort_by_key(|entry| entry.at_ms);
         entries
@@ -339,7 +353,7 @@ impl OrderHistory<'_> {
             (false, Some(_refund)) => "org-history-told-refund",
         };
         let text = self.localizer.with2(key, "count", &call.tries.to_string(), "said", &call.said);
-        HistoryEntry::new(call.at_ms, text, &[])
+        HistoryEntry { is_payment: true, ..HistoryEntry::new(call.at_ms, text, &[]) }
     }
 
     fn scan_entry(&self, ticket: u8, scan: &GatePassage, is_undone: bool) -> HistoryEntry {
@@ -352,6 +366,27 @@ impl OrderHistory<'_> {
             [gate, Some(self.staff_name(&scan.by)), objection, state].map(Option::unwrap_or_default);
         HistoryEntry::new(scan.at_ms, self.with_seat(key, ticket), &details)
     }
+}
+
+fn is_about_payment(event: &OrderEvent<'_>) -> bool {
+    if let OrderEvent::Posting(posting, _refund) = event {
+        // A cancellation reverses a sale of the order's own tickets.
+        return sum(posting, PostingAccount::Sales) <= 0;
+    }
+    matches!(
+        event,
+        OrderEvent::Refund { .. }
+            | OrderEvent::Remark(AuditRemark {
+                deed: OrderAction::PaymentRequested { .. }
+                    | OrderAction::PaidOut(_)
+                    | OrderAction::RefundFailed(_)
+                    | OrderAction::RefundPaidOtherwise(_)
+                    | OrderAction::RefundWrittenOff(_)
+                    | OrderAction::InvoicePaid(_)
+                    | OrderAction::InvoiceWrittenOff(_),
+                ..
+            })
+    )
 }
 
 /// Describes a return of tickets that had been used for entry.

@@ -8,15 +8,15 @@ use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{BookingNumber, EventId, Order, OrderId, PerformanceId};
 use marquee_services::selling::order_view::{OrderView, order_status_name};
-use marquee_services::selling::reports::order_list::OrderListParams;
+use marquee_services::selling::reports::order_list::{OrderListParams, SellerOrders};
 use marquee_services::support::parse_order_reference;
 use marquee_state::catalog::entity::Event;
 use marquee_state::organizations::{Permission, Resource};
-use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
 use super::super::support::reservations::ReservationHit;
@@ -24,10 +24,11 @@ use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
 use super::order_filters::{OrderFilterForm, encode_param, encode_params, select_orders};
+use super::purchase_rows::PurchaseRow;
 use super::search::SearchHit;
 use super::view_models::{Badge, Breadcrumb};
 
-/// Orders per page.
+/// Rows per page.
 const PAGE_SIZE: usize = 50;
 
 #[derive(Template)]
@@ -43,7 +44,7 @@ struct OrdersPage {
     /// The search text and filters, each followed by `&`.
     query: String,
     form: OrderFilterForm,
-    rows: Vec<OrderListRow>,
+    rows: Vec<PurchaseRow>,
     /// The cursor of the next page.
     next: Option<String>,
     /// Whether each row shows its performance.
@@ -59,20 +60,6 @@ struct OrdersPage {
     gaps: Gaps,
 }
 
-struct OrderListRow {
-    id: OrderId,
-    number: BookingNumber,
-    title: String,
-    venue: String,
-    placed: FormattedTime,
-    buyer: String,
-    email: String,
-    tickets: String,
-    total: String,
-    status: Badge,
-    date: Option<FormattedTime>,
-}
-
 /// The search query.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct OrderSearchBoxQuery {
@@ -86,7 +73,7 @@ pub(super) struct EventTitleQuery {
     title: Option<String>,
 }
 
-/// Lists the organization's orders. A search for an order's number opens that order.
+/// Lists the organization's purchases. A search for an order's number opens that order.
 pub(super) async fn list_orders(
     page_context: PageContext,
     Query(mut params): Query<OrderListParams>,
@@ -109,13 +96,14 @@ pub(super) async fn list_orders(
         is_first_page: cursor.is_none(),
         ..build_page(&organizer, trail, String::new(), here, words, true)
     };
-    match select_orders(&organizer, &params) {
+    match select_orders(&organizer, &params).map(SellerOrders::per_purchase) {
         Ok(_) if page.form.event_choices.is_some() => {}
         Ok(orders) => {
             let (found, reserved) = tokio::join!(orders.page(cursor, PAGE_SIZE), orders.reservations());
             page.reservations = ReservationHit::list(&organizer.page_context, &reserved);
-            page.rows = found.orders.iter().map(|order| OrderListRow::new(&organizer, order)).collect();
-            (page.next, page.gaps) = (found.next.and_then(encode_cursor), found.gaps);
+            page.next = found.next.and_then(encode_cursor);
+            page.gaps = found.gaps;
+            page.rows = PurchaseRow::list(&organizer.page_context, &found.orders, &mut page.gaps).await?;
         }
         Err(problem) if problem.code() == kinds::INVALID_QUERY.code => page.has_invalid_filter = true,
         Err(problem) => return Err(problem),
@@ -194,6 +182,7 @@ async fn render_list(
 ) -> Result<Response, Problem> {
     let selling = &organizer.page_context.app.selling;
     let words = Keywords::new(&page.words);
+    let is_per_purchase = page.performance.is_none() && !words.is_empty();
     let orders = if words.is_empty() {
         let cursor = pagination.decode_cursor::<OrderCursor>()?;
         let found = match page.performance {
@@ -206,6 +195,7 @@ async fn render_list(
         let mut filter = OrderFilter::matching(&truncate_search(&page.words));
         filter.event = Some(event.id);
         filter.performance = page.performance;
+        filter.is_per_purchase = is_per_purchase;
         let selection = selling.seller_selection(Some(event.stamp.owner));
         let cursor = pagination.decode_cursor::<OrderListCursor>()?;
         if cursor.is_none() {
@@ -217,7 +207,11 @@ async fn render_list(
         page.gaps = found.gaps;
         found.orders
     };
-    page.rows = orders.iter().map(|order| OrderListRow::new(organizer, order)).collect();
+    page.rows = if is_per_purchase {
+        PurchaseRow::list(&organizer.page_context, &orders, &mut page.gaps).await?
+    } else {
+        orders.iter().map(|order| PurchaseRow::new(&organizer.page_context, order, Vec::new())).collect()
+    };
     organizer.page_context.render(&page)
 }
 
@@ -251,46 +245,31 @@ fn build_page(
     }
 }
 
-impl OrderListRow {
-    fn new(organizer: &OrganizerContext, order: &Order) -> Self {
-        let localizer = &organizer.localizer;
-        let details = organizer.page_context.app.selling.performance_details_or_draft(order.performance);
-        let details = details.as_ref();
-        let zone = details.map_or(jiff::tz::TimeZone::UTC, |details| details.zone.clone());
-        Self {
-            id: order.id,
-            number: BookingNumber::from(order.id),
-            title: details.map(|details| details.event.facts.title.clone()).unwrap_or_default(),
-            venue: details.map(|details| details.venue.facts.name.clone()).unwrap_or_default(),
-            placed: localizer.format_time(order.placed_at_ms, &zone),
-            buyer: if order.is_paid_at_counter() && order.buyer.name.is_empty() {
-                localizer.t("counter-customer")
-            } else {
-                order.buyer.name.clone()
-            },
-            email: order.buyer.email.clone(),
-            tickets: localizer.format_number(OrderView::new(order).ticket_count as u64),
-            total: localizer.format_money(OrderView::new(order).current_total, order.currency),
-            status: order_badge(localizer, order),
-            date: details
-                .map(|details| localizer.format_time(details.performance.schedule.starts_at_ms, &zone)),
-        }
+pub(super) fn search_hit(organizer: &OrganizerContext, row: PurchaseRow) -> SearchHit {
+    let mut details =
+        vec![row.title, row.outline, row.date.unwrap_or(row.placed).text, row.total, row.status.name];
+    details.retain(|detail| !detail.is_empty());
+    SearchHit {
+        href: organizer.order_path(row.id),
+        title: format!("{} · {}", row.number, if row.buyer.is_empty() { &row.email } else { &row.buyer }),
+        detail: details.join(" · "),
     }
 }
 
-pub(super) fn search_hit(organizer: &OrganizerContext, order: &Order) -> SearchHit {
-    let row = OrderListRow::new(organizer, order);
-    SearchHit {
-        href: organizer.order_path(order.id),
-        title: format!("{} · {}", row.number, if row.buyer.is_empty() { &row.email } else { &row.buyer }),
-        detail: [row.title, row.date.unwrap_or(row.placed).text, row.total, row.status.name].join(" · "),
-    }
+/// Returns the status badge of a purchase: that of an unpaid invoice, or else that of its leading item.
+pub(super) fn purchase_badge(localizer: &Localizer, purchase: &PurchaseDetails) -> Badge {
+    let unpaid = purchase.items.iter().find(|item| has_unpaid_invoice(&item.order));
+    order_badge(localizer, &unpaid.unwrap_or_else(|| purchase.leading_item()).order)
+}
+
+pub(super) fn has_unpaid_invoice(order: &Order) -> bool {
+    order.status == OrderStatus::Booked && order.receivable() > 0
 }
 
 /// Returns the status badge of an order for its seller.
 pub(super) fn order_badge(localizer: &Localizer, order: &Order) -> Badge {
     let is_booked = order.status == OrderStatus::Booked;
-    let (key, name, kind) = if is_booked && order.receivable() > 0 {
+    let (key, name, kind) = if has_unpaid_invoice(order) {
         ("unpaid_invoice", localizer.t("balances-invoice"), "warn")
     } else if is_booked && order.is_comp() {
         ("comp", localizer.t("comps-badge"), "good")

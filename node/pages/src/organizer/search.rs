@@ -1,4 +1,4 @@
-//! `/organizer/search`: the first matching events, customers and orders, each with a link to the full list.
+//! `/organizer/search`: the first matching events, customers and purchases, each with a link to the full list.
 
 use askama::Template;
 use axum::response::Response;
@@ -14,6 +14,7 @@ use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::order_filters::{encode_param, select_orders};
+use super::purchase_rows::PurchaseRow;
 use super::{customers, event_list, orders};
 
 const HITS_PER_KIND: usize = 5;
@@ -110,10 +111,11 @@ pub(super) async fn show_results(
         gaps.merge(found.gaps);
 
         params.q = Some(words.clone());
-        let selected = select_orders(&organizer, &params)?;
+        let selected = select_orders(&organizer, &params)?.per_purchase();
         let (found, reserved) = tokio::join!(selected.page(None, HITS_PER_KIND), selected.reservations());
         reservations = ReservationHit::list(&organizer.page_context, &reserved);
-        let hits = found.orders.iter().map(|order| orders::search_hit(&organizer, order)).collect();
+        let rows = PurchaseRow::list(&organizer.page_context, &found.orders, &mut gaps).await?;
+        let hits = rows.into_iter().map(|row| orders::search_hit(&organizer, row)).collect();
         groups.push(HitGroup {
             list: "orders",
             title_key: "org-orders",

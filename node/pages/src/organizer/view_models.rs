@@ -69,13 +69,13 @@ impl OccupancyBar {
 }
 
 /// A status badge.
-pub(super) struct Badge {
+pub(crate) struct Badge {
     /// Stable machine-readable name.
-    pub(super) key: &'static str,
+    pub(crate) key: &'static str,
     /// Translated label.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// CSS class.
-    pub(super) kind: &'static str,
+    pub(crate) kind: &'static str,
 }
 
 /// Returns the status badge of a performance for its seller.

@@ -2,17 +2,18 @@
 
 use askama::Template;
 use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
-use marquee_http::{Problem, routes};
-use marquee_ledger::{AccountId, OrderId};
+use marquee_http::{Problem, kinds, routes};
+use marquee_ledger::{AccountId, Order, OrderId};
 use marquee_services::accounts::use_cases;
 use marquee_state::accounts::{Account, EmailAddress, Role};
 use serde::Deserialize;
 
-use super::queue::OrderRow;
+use crate::organizer::PurchaseRow;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to};
 
-/// Bookings per page.
+/// Purchases per page.
 const PAGE_SIZE: usize = 20;
 
 #[derive(Template)]
@@ -38,7 +39,7 @@ struct AccountView {
     /// The id and name of each organization.
     organizations: Vec<(String, String)>,
     /// `None` if the bookings could not be loaded.
-    bookings: Option<Vec<OrderRow>>,
+    bookings: Option<Vec<PurchaseRow>>,
     /// The cursor of the next page of bookings.
     next: Option<String>,
 }
@@ -112,14 +113,8 @@ pub(super) async fn set_roles(
 
 async fn build_view(page_context: &PageContext, account: &Account, before: Option<OrderId>) -> AccountView {
     let (replica, texts) = (&page_context.app.replica, page_context.texts());
-    let listing = async {
-        let mut ids =
-            replica.context().account_order_ids(replica.id(), account.id, before, PAGE_SIZE + 1).await?;
-        let next = (ids.len() > PAGE_SIZE).then(|| ids[PAGE_SIZE - 1]);
-        ids.truncate(PAGE_SIZE);
-        replica.context().orders(replica.id(), &ids).await.map(|orders| (orders, next))
-    };
-    let (orders, next) = ok_within_timeout(listing).await.unzip();
+    let listed = ok_within_timeout(list_purchases(page_context, account.id, before)).await;
+    let (bookings, next) = listed.unzip();
     let organizations = {
         let catalog = replica.catalog_cache().read();
         let joined = catalog.organizations().of_member(account.id);
@@ -144,11 +139,41 @@ async fn build_view(page_context: &PageContext, account: &Account, before: Optio
             .collect(),
         organizations,
         next: next.flatten().and_then(encode_cursor),
-        bookings: orders.map(|orders| {
-            orders
-                .iter()
-                .filter_map(|(order, _link)| OrderRow::new(page_context, order, "/support"))
-                .collect()
-        }),
+        bookings,
+    }
+}
+
+/// Returns a page of the purchases that the account made or has tickets from, and the cursor of the next page. A purchase
+/// is listed at the account's newest order in it.
+async fn list_purchases(
+    page_context: &PageContext,
+    account: AccountId,
+    mut before: Option<OrderId>,
+) -> Result<(Vec<PurchaseRow>, Option<OrderId>), Problem> {
+    let replica = &page_context.app.replica;
+    let is_own = |order: &Order| {
+        order.buyer.account == Some(account)
+            || order.tickets.iter().any(|ticket| order.holder(ticket).account == Some(account))
+    };
+    let mut rows = Vec::<PurchaseRow>::new();
+    loop {
+        let ids = replica.context().account_order_ids(replica.id(), account, before, PAGE_SIZE + 1).await?;
+        let found = replica.context().orders(replica.id(), &ids).await?;
+        let mut orders: Vec<Order> = found.into_iter().map(|(order, _receipt)| order).collect();
+        orders.sort_by_key(|order| std::cmp::Reverse(order.id));
+        let mut gaps = Gaps::default();
+        let listed = PurchaseRow::list(page_context, &orders, &mut gaps).await?;
+        if !gaps.is_empty() {
+            return Err(Problem::new(kinds::RESULT_INCOMPLETE));
+        }
+        let is_newest =
+            |row: &PurchaseRow| !row.orders.iter().any(|other| other.id > row.order().id && is_own(other));
+        rows.extend(listed.into_iter().filter(is_newest));
+        if rows.len() > PAGE_SIZE || ids.len() <= PAGE_SIZE {
+            let next = (rows.len() > PAGE_SIZE).then(|| rows[PAGE_SIZE - 1].order().id);
+            rows.truncate(PAGE_SIZE);
+            return Ok((rows, next));
+        }
+        before = ids.last().copied();
     }
 }

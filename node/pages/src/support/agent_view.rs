@@ -1,17 +1,19 @@
 //! `/support/{id}`: the agent's view of a conversation, with messages, internal notes, the related booking,
 //! and a reply form that can insert help articles.
 
+use std::collections::BTreeSet;
+
 use askama::Template;
 use axum::response::Response;
-use marquee_http::api::display_text::format_venue;
-use marquee_http::api::start_text::format_start;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::Id;
+use marquee_http::selling::purchase_details::PurchaseItem;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{AccountId, ConversationId, Order};
 use marquee_services::search::help::HelpArticle;
-use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
-use marquee_services::selling::order_view;
+use marquee_services::selling::SalesService;
+use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter};
 use marquee_services::support::identity::{BookingOwnership, RequesterIdentity};
 use marquee_services::support::use_cases::Side;
 use marquee_services::support::{self, AgentScope, use_cases};
@@ -20,13 +22,14 @@ use marquee_state::support::{Author, Conversation, ConversationStatus};
 use marquee_texts::{FormattedTime, Language, Texts};
 use serde::Deserialize;
 
-use super::super::selling::booking::{StatusBadge, order_status_badge};
+use super::super::organizer::{PurchaseRow, can_refund, has_remaining_dates};
+use super::super::selling::booking::StatusBadge;
 use super::super::support::conversations::{conversation_badge, format_utc_time};
 use super::super::support::staff_names::load_account_names;
 use super::super::web::error_pages::ProblemView;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
-/// Maximum number of the requester's other bookings shown.
+/// Maximum number of the requester's other purchases shown.
 const OTHER_BOOKINGS_MAX: usize = 5;
 
 #[derive(Template)]
@@ -74,17 +77,16 @@ struct RelatedBookings {
     is_partial: bool,
 }
 
-/// A booking shown next to a conversation.
+/// A purchase shown next to a conversation.
 struct OrderView {
+    row: PurchaseRow,
+    /// The first segment of the path of its pages.
+    root: &'static str,
     href: String,
-    title: String,
-    when: FormattedTime,
-    venue: String,
-    buyer: String,
-    total: String,
+    texts: Texts,
     tickets: String,
-    status: StatusBadge,
-    can_refund: bool,
+    /// The URL and message key of the link to the refund form. The order page has the links for single dates.
+    refund: Option<(String, &'static str)>,
     /// Whether the buyer's name or e-mail address can be changed.
     can_change: bool,
     /// Test id and text of the warning that the requester may not be the buyer.
@@ -179,7 +181,7 @@ async fn build_page(
     });
     let scope = AgentScope::for_selection(&page_context.app.replica, &by, seller);
     let RelatedBookings { order, others, is_partial } =
-        load_related_bookings(page_context, known, &identity, by.account, scope).await;
+        load_related_bookings(page_context, known, &identity, by.account, scope).await?;
     let email_warning = match identity.account {
         None => Some("support-unproved"),
         Some(_account) => (!identity.is_email_verified).then_some("support-unverified-account"),
@@ -216,7 +218,7 @@ async fn load_related_bookings(
     identity: &RequesterIdentity,
     by: AccountId,
     reach: Option<AgentScope>,
-) -> RelatedBookings {
+) -> Result<RelatedBookings, Problem> {
     let root = if reach == Some(AgentScope::All) { "/support" } else { "/organizer" };
     let replica = &page_context.app.replica;
     let about = replica.context().reachable_orders(replica.id(), known.order.as_slice(), GROUP_TIMEOUT);
@@ -226,65 +228,102 @@ async fn load_related_bookings(
         }
         // An account holder may also have bought as a guest.
         let selling = &page_context.app.selling;
-        let own = async {
-            let Some(account) = known.requester.account else { return Some(OrderPage::default()) };
-            selling.list_account_orders(account, OrderFilter::Bought, None, OTHER_BOOKINGS_MAX + 1).await.ok()
-        };
-        let (own, by_email) = tokio::join!(own, selling.orders_by_email(&identity.email, None));
-        let is_partial = by_email.is_partial || own.as_ref().is_none_or(OrderPage::is_partial);
-        let own = own.unwrap_or_default().orders.into_iter().map(|proved| proved.order);
-        let mut orders: Vec<Order> = own.chain(by_email.orders).collect();
+        let own = account_orders(selling, known.requester.account);
+        let ((mut orders, is_partial), by_email) =
+            tokio::join!(own, selling.orders_by_email(&identity.email, None));
+        let is_partial = is_partial || by_email.is_partial;
+        orders.extend(by_email.orders);
         orders.sort_by_key(|order| std::cmp::Reverse(order.id));
         orders.dedup_by_key(|order| order.id);
         (orders, is_partial)
     };
     let (about, (others, is_partial)) = tokio::join!(about, others);
     tracing::debug!(%by, conversation = %known.id, "showing the requester's bookings to an agent");
-    let others = others.iter().filter(|order| Some(order.id) != known.order).take(OTHER_BOOKINGS_MAX);
-    RelatedBookings {
-        order: about
-            .orders
-            .first()
-            .and_then(|(order, _receipt)| OrderView::new(page_context, order, identity, root)),
-        others: others.filter_map(|order| OrderView::new(page_context, order, identity, root)).collect(),
-        is_partial: is_partial || !about.unavailable.is_empty(),
+    let mut orders: Vec<Order> = about.orders.into_iter().map(|(order, _receipt)| order).collect();
+    let subject = orders.first().map(Order::purchase_id);
+    let mut listed = BTreeSet::from_iter(subject);
+    orders.extend(
+        others.into_iter().filter(|order| listed.insert(order.purchase_id())).take(OTHER_BOOKINGS_MAX),
+    );
+    let mut gaps = Gaps::default();
+    let mut related = RelatedBookings { order: None, others: Vec::new(), is_partial };
+    for row in PurchaseRow::list(page_context, &orders, &mut gaps).await? {
+        let is_subject = subject == Some(row.order().purchase_id());
+        let view = OrderView::new(page_context, row, identity, root);
+        if is_subject {
+            related.order = Some(view);
+        } else {
+            related.others.push(view);
+        }
+    }
+    related.is_partial |= !gaps.is_empty() || !about.unavailable.is_empty();
+    Ok(related)
+}
+
+/// Returns an account's newest orders, of enough purchases to fill the page, and whether some are missing.
+async fn account_orders(selling: &SalesService, account: Option<AccountId>) -> (Vec<Order>, bool) {
+    let mut orders = Vec::<Order>::new();
+    let mut before = None;
+    let Some(account) = account else { return (orders, false) };
+    loop {
+        let listed =
+            selling.list_account_orders(account, OrderFilter::Bought, before, OTHER_BOOKINGS_MAX + 1).await;
+        let Ok(page) = listed else { return (orders, true) };
+        let is_partial = page.is_partial();
+        before = page.next;
+        orders.extend(page.orders.into_iter().map(|stored| stored.order));
+        let purchases: BTreeSet<_> = orders.iter().map(Order::purchase_id).collect();
+        if is_partial || before.is_none() || purchases.len() > OTHER_BOOKINGS_MAX {
+            return (orders, is_partial);
+        }
     }
 }
 
 impl OrderView {
     fn new(
         page_context: &PageContext,
-        order: &Order,
+        row: PurchaseRow,
         identity: &RequesterIdentity,
-        root: &str,
-    ) -> Option<Self> {
+        root: &'static str,
+    ) -> Self {
         let texts = page_context.texts();
-        let showing = page_context.app.selling.performance_details_or_draft(order.performance)?;
-        let starts_at_ms = showing.performance.schedule.starts_at_ms;
-        let warning = match identity.ownership(&order.buyer) {
-            BookingOwnership::Verified => {
-                (order.receivable() > 0).then_some(("unpaid-invoice", "balances-invoice"))
-            }
+        let warning = match identity.ownership(&row.order().buyer) {
+            BookingOwnership::Verified => row
+                .orders
+                .iter()
+                .any(|order| order.receivable() > 0)
+                .then_some(("unpaid-invoice", "balances-invoice")),
             BookingOwnership::Claimed => Some(("claimed-order", "support-claimed-order")),
             BookingOwnership::Unrelated => Some(("others-order", "support-others-order")),
         };
-        Some(Self {
-            href: format!("{root}/orders/{}", order.id),
-            title: showing.event.facts.title.clone(),
-            when: format_start(texts, starts_at_ms, &showing.zone, page_context.app.now_ms()),
-            venue: format_venue(&showing),
-            buyer: format!("{} {}", order.buyer.name, order.buyer.email),
-            total: texts.money(order_view::OrderView::new(order).current_total, order.currency),
-            tickets: texts.count("tickets", order_view::OrderView::new(order).ticket_count),
-            status: order_status_badge(texts, order),
-            can_refund: page_context
-                .app
-                .selling
-                .purchase_view(order)
-                .is_ok_and(|purchase| crate::organizer::can_refund(&purchase)),
-            can_change: order.status == OrderStatus::Booked,
+        let href = format!("{root}/orders/{}", row.id);
+        let refund = if let [order] = row.orders.as_slice() {
+            let purchase = page_context.app.selling.purchase_view(order);
+            purchase
+                .is_ok_and(|purchase| can_refund(&purchase))
+                .then(|| (format!("{href}/refund"), "support-refund"))
+        } else {
+            let has_dates =
+                row.details.as_ref().is_some_and(|purchase| has_remaining_dates(page_context, purchase));
+            has_dates.then(|| (format!("{href}/refund?what=remaining"), "org-purchase-refund-remaining"))
+        };
+        Self {
+            root,
+            href,
+            texts,
+            tickets: texts.count("tickets", row.ticket_count),
+            refund,
+            can_change: row
+                .orders
+                .iter()
+                .any(|order| order.id == row.id && order.status == OrderStatus::Booked),
             warning: warning.map(|(test_id, key)| (test_id, texts.t(key).into_owned())),
-        })
+            row,
+        }
+    }
+
+    fn state_text(&self, item: &PurchaseItem) -> String {
+        item.state_text(self.texts).into_owned()
     }
 }
 

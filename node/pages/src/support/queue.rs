@@ -1,25 +1,25 @@
 //! `/support`: open conversations, longest waiting first, and answered or closed ones. A search also finds
-//! matching bookings.
+//! matching purchases.
 
 use std::time::Duration;
 
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
-use marquee_cluster::queries::order_list::OrderFilter;
+use marquee_cluster::queries::order_list::{OrderFilter, OrderListPage};
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::reports::order_search::Keywords;
 use marquee_http::Problem;
-use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
-use marquee_ledger::{BookingNumber, Order};
+use marquee_ledger::BookingNumber;
+use marquee_services::selling::reports::support_search::MAX_RESULTS;
 use marquee_services::support::{AgentScope, list_for_agent};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::support::{Conversation, ConversationStatus, QueueCursor};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::selling::booking::{StatusBadge, order_status_badge};
+use super::super::organizer::PurchaseRow;
 use super::super::support::conversations::{conversation_badge, format_utc_time};
 use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{
@@ -48,19 +48,12 @@ struct QueuePage {
     finds_accounts: bool,
     /// The name and e-mail address of the account that matches the search.
     account: Option<(String, String)>,
-    /// Bookings that match the search.
-    orders: Vec<OrderRow>,
+    /// Purchases that match the search.
+    orders: Vec<PurchaseRow>,
+    /// The first segment of the path of their pages.
+    root: &'static str,
     next_orders: Option<String>,
     gaps: Gaps,
-}
-
-/// A booking in the search results.
-pub(super) struct OrderRow {
-    pub(super) href: String,
-    pub(super) title: String,
-    pub(super) when: FormattedTime,
-    buyer: String,
-    pub(super) status: StatusBadge,
 }
 
 struct StateFilterLink {
@@ -157,12 +150,17 @@ pub(super) async fn show_queue(
     let listed = list_for_agent(&page_context.app.replica, &by, wish);
     let selling = &page_context.app.selling;
     let selection = selling.seller_selection(seller);
-    let filter = OrderFilter::matching(&sought.q);
-    let (listed, found, reserved) = tokio::join!(
-        listed,
-        selling.search_orders_from(&sought.q, seller, orders_after),
-        selling.find_reservations(&selection, &filter),
-    );
+    let mut filter = OrderFilter::matching(&sought.q);
+    filter.is_per_purchase = true;
+    let found = async {
+        if sought.q.trim().is_empty() {
+            return OrderListPage::default();
+        }
+        selling.list_orders(&selection, &filter, orders_after, MAX_RESULTS).await
+    };
+    let (listed, mut found, reserved) =
+        tokio::join!(listed, found, selling.find_reservations(&selection, &filter));
+    let orders = PurchaseRow::list(&page_context, &found.orders, &mut found.gaps).await?;
     let listed = listed?;
     let account = match EmailAddress::lookup_forms(sought.q.trim()) {
         Ok(forms) if reach == AgentScope::All => {
@@ -197,7 +195,8 @@ pub(super) async fn show_queue(
         is_unfinished: listed.next.is_some() && listed.conversations.len() < PAGE_SIZE,
         finds_accounts: reach == AgentScope::All,
         account: account.map(|account| (account.name.as_str().to_owned(), account.email.to_string())),
-        orders: found.orders.iter().filter_map(|order| OrderRow::new(&page_context, order, root)).collect(),
+        orders,
+        root,
         next_orders: found
             .next
             .and_then(encode_cursor)
@@ -212,18 +211,4 @@ pub(super) async fn show_queue(
         is_mine: sought.mine,
         words: sought.q,
     })
-}
-
-impl OrderRow {
-    pub(super) fn new(page_context: &PageContext, order: &Order, root: &str) -> Option<Self> {
-        let showing = page_context.app.selling.performance_details_or_draft(order.performance)?;
-        let starts_at_ms = showing.performance.schedule.starts_at_ms;
-        Some(Self {
-            href: format!("{root}/orders/{}", order.id),
-            title: showing.event.facts.title.clone(),
-            when: format_start(page_context.texts(), starts_at_ms, &showing.zone, page_context.app.now_ms()),
-            buyer: format!("{} {}", order.buyer.name, order.buyer.email),
-            status: order_status_badge(page_context.texts(), order),
-        })
-    }
 }

@@ -15,6 +15,7 @@ mod order_pages;
 mod order_search;
 mod packages;
 mod prices;
+mod purchase_lookup;
 mod reports;
 mod returns;
 mod shared_venue;

@@ -9,7 +9,11 @@ use super::{OfficeClient, expect_str, set_up_box_office};
 use crate::sales_fixture::SalesFixture;
 
 /// Schedules two performances in `year`, and returns them with the definition of their series.
-async fn season(show: &SalesFixture, organizer: &OfficeClient, year: u16) -> (Vec<PerformanceId>, Value) {
+pub(super) async fn season(
+    show: &SalesFixture,
+    organizer: &OfficeClient,
+    year: u16,
+) -> (Vec<PerformanceId>, Value) {
     let hall = show.house.app.selling.performance(show.performance).unwrap().hall;
     let mut dates: Vec<PerformanceId> = Vec::new();
     for month in ["01", "02"] {
@@ -29,7 +33,7 @@ fn path_of(package: &Value) -> String {
 }
 
 /// Buys one seat of a series, and returns the bookings.
-async fn subscribe(guest: &OfficeClient, package: &Value) -> Value {
+pub(super) async fn subscribe(guest: &OfficeClient, package: &Value) -> Value {
     let seats = json!({"performance_id": package["remaining_performance_ids"][0], "selection": {"best_available": {"quantity": 1}}});
     let held = guest.post(&format!("{}/holds", path_of(package)), json!({"performances": [seats]})).await;
     let holds = held["holds"].as_array().unwrap().iter();

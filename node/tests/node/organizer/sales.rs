@@ -87,7 +87,7 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
     assert_page(
         &order,
         200,
-        "Order <span class=\"tag good\" data-testid=\"order-status\" data-status=\"booked\">Booked</span>",
+        "Harbour Lights <span class=\"tag good\" data-testid=\"order-status\" data-status=\"booked\">Booked</span>",
     );
     let link =
         body_text(&order).split_once("id=\"booking-link\" value=\"").unwrap().1.split('"').next().unwrap();

@@ -27,4 +27,3 @@ problem-basket-limit = Ihr Warenkorb ist voll
 problem-basket-limit-words = Ein Warenkorb fasst bis zu 20 Vorstellungen und 200 Tickets. Bitte bezahlen Sie zuerst diese, und wählen Sie dann weitere.
 purchase-item-past = Vergangen
 purchase-item-performance-canceled = Vorstellung abgesagt
-basket-paid-with = Gemeinsame Zahlung mit

@@ -31,5 +31,6 @@ customers-csv = Diese Liste herunterladen (CSV)
 customers-xlsx = Diese Liste herunterladen (Excel)
 customers-history = Kaufverlauf
 customers-purchase = Kauf
+customers-bookings = Buchungen
 customers-attended = Eingelassen
 customers-refunded = Erstattet

@@ -27,4 +27,3 @@ problem-basket-limit = Your basket is full
 problem-basket-limit-words = A basket holds up to 20 performances and 200 tickets. Please pay for these first, and then choose more.
 purchase-item-past = Past
 purchase-item-performance-canceled = Performance canceled
-basket-paid-with = Shares the payment of

@@ -31,5 +31,6 @@ customers-csv = Download this list (CSV)
 customers-xlsx = Download this list (Excel)
 customers-history = Purchase history
 customers-purchase = Purchase
+customers-bookings = Bookings
 customers-attended = Attended
 customers-refunded = Refunded

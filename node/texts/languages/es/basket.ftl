@@ -27,4 +27,3 @@ problem-basket-limit = Su cesta está llena
 problem-basket-limit-words = Una cesta admite hasta 20 funciones y 200 entradas. Pague primero estas y elija más después.
 purchase-item-past = Pasada
 purchase-item-performance-canceled = Función cancelada
-basket-paid-with = Comparte el pago de

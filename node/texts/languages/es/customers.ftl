@@ -31,5 +31,6 @@ customers-csv = Descargar esta lista (CSV)
 customers-xlsx = Descargar esta lista (Excel)
 customers-history = Historial de compras
 customers-purchase = Compra
+customers-bookings = Reservas
 customers-attended = Asistieron
 customers-refunded = Reembolsado

@@ -345,6 +345,18 @@ org-payment-invoice-paid = Factura pagada
 org-payment-declined = Rechazado: { $message }
 org-gateway = Referencia del pago
 org-cancel-until = El comprador puede cancelar hasta
+org-purchase-dates = { $count } fechas
+org-purchase-canceled = { $count ->
+    [one] { $count } anulada
+   *[other] { $count } anuladas
+}
+org-purchase-refund-date = Devolver esta fecha
+org-purchase-refund-cards = Devolver estas tarjetas
+org-purchase-refund-remaining = Devolver todas las fechas restantes
+org-purchase-buyer-scope = El cambio se aplica a todas las fechas y tarjetas de esta persona en la compra.
+org-purchase-has-balances = Esta compra tiene un saldo pendiente.
+org-purchase-item-details = Detalles
+org-purchase-money = Pagos y devoluciones
 org-refunds = Devoluciones
 org-no-refunds = No se ha devuelto nada.
 org-reservations-at-till = Las reservas se venden o se liberan desde la búsqueda de una caja.

@@ -1,0 +1,82 @@
+//! The whole purchase of a booking, for counter staff.
+
+use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
+use marquee_texts::Texts;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::api::timestamps::format_timestamp;
+use crate::selling::purchase_details::{PurchaseDetails, PurchaseItem};
+use crate::selling::purchase_summary::outline;
+
+/// A purchase with all of its bookings, worded in the request's language.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct OfficePurchase {
+    /// The id of the purchase's first booking.
+    #[schema(value_type = String)]
+    id: OrderId,
+    /// The number of the purchase's first booking.
+    number: String,
+    /// The name of the season ticket or the title of the next item, followed by the number of further products.
+    title: String,
+    /// The kind and size, such as "Season ticket · 4 dates · 1 canceled". Empty for an ordinary one-date purchase.
+    outline: String,
+    /// The name of the purchase's state. A purchase is booked while any of its items is.
+    state_text: String,
+    /// One item for each booking: the current ones by date, then the ended ones.
+    items: Vec<OfficePurchaseItem>,
+}
+
+/// One booking of a purchase.
+#[derive(Debug, Serialize, ToSchema)]
+struct OfficePurchaseItem {
+    /// The booking's id. A search for it returns the booking with its tickets.
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// The short booking number.
+    number: String,
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    /// The title and start of the performance, or the name of a card product.
+    label: String,
+    /// The start of the performance. Null for gift cards and passes.
+    starts_at: Option<String>,
+    /// The seat or area of each valid ticket.
+    seats: Vec<String>,
+    /// Whether the item is over, canceled or exchanged, or its payment failed.
+    has_ended: bool,
+    /// The name of the item's state.
+    state_text: String,
+    /// Unpaid part of the booking's invoice, in minor units.
+    invoice_due: i64,
+}
+
+impl OfficePurchase {
+    pub(super) fn new(texts: Texts, purchase: &PurchaseDetails) -> Self {
+        Self {
+            id: purchase.id,
+            number: purchase.number().to_string(),
+            title: purchase.title.clone(),
+            outline: outline(texts, purchase),
+            state_text: purchase.leading_item().state_text(texts).into_owned(),
+            items: purchase.items.iter().map(|item| OfficePurchaseItem::new(texts, item)).collect(),
+        }
+    }
+}
+
+impl OfficePurchaseItem {
+    fn new(texts: Texts, item: &PurchaseItem) -> Self {
+        let order = &item.order;
+        Self {
+            booking_id: order.id,
+            number: BookingNumber::from(order.id).to_string(),
+            performance_id: order.performance,
+            label: item.label(),
+            starts_at: item.date.as_ref().map(|date| format_timestamp(date.starts_at_ms)),
+            seats: item.seats.clone(),
+            has_ended: item.state.has_ended(),
+            state_text: item.state_text(texts).into_owned(),
+            invoice_due: if order.awaits_transfer() { 0 } else { order.receivable() },
+        }
+    }
+}
