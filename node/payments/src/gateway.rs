@@ -362,7 +362,7 @@ impl fmt::Debug for ChargeRequest {
 /// The description of an order on a gateway's hosted page.
 #[derive(Clone, Debug)]
 pub struct PurchaseDetails {
-    /// The event's title.
+    /// The event's title, or the name of a season ticket.
     pub title: String,
     /// The start of the performance, in Unix milliseconds.
     pub starts_at_ms: u64,

@@ -295,20 +295,28 @@ impl Outbox {
         let ledger = state.ledger().ok()?;
         let order = ledger.order(order).ok()??;
         let orders = ledger.checkout_orders(&order).ok()?;
-        self.describe_purchase(&order, orders.len())
+        let in_package = orders.iter().filter(|other| other.package_name() == order.package_name()).count();
+        self.describe_purchase(&order, orders.len(), in_package)
     }
 
-    /// The title of a basket ends with the number of its other orders, as in `Hamlet (+2)`.
+    /// The title of a basket ends with the number of its other orders, as in `Hamlet (+2)`. A season ticket's name stands
+    /// for `in_package` of the orders.
     pub(super) fn describe_purchase(
         &self,
         order: &Order,
         order_count: usize,
+        in_package: usize,
     ) -> Option<Box<PurchaseDetails>> {
         let catalog = self.0.replica.catalog_cache().read();
         let performance = catalog.performance_or_draft(order.performance)?;
-        let title = catalog.event_or_draft(performance.event)?.facts.title.clone();
+        // During an upgrade, a node of the previous release may have to repeat the charge with the same title.
+        let names_packages = self.0.replica.feature_level() >= levels::WHOLE_PURCHASES;
+        let (title, named) = match order.package_name() {
+            Some(name) if names_packages && order.replacement().is_none() => (name.to_owned(), in_package),
+            Some(_) | None => (catalog.event_or_draft(performance.event)?.facts.title.clone(), 1),
+        };
         Some(Box::new(PurchaseDetails {
-            title: if order_count > 1 { format!("{title} (+{})", order_count - 1) } else { title },
+            title: if order_count > named { format!("{title} (+{})", order_count - named) } else { title },
             starts_at_ms: performance.schedule.starts_at_ms,
             zone: catalog.time_zone(performance.venue),
             booking_number: BookingNumber::from(order.id).to_string(),

@@ -99,7 +99,8 @@ impl Outbox {
                 return Err(rejection("the amount is not the order's total"));
             }
             if request.method == HOSTED_PAGE_METHOD {
-                details = self.describe_purchase(&order, order_count).map(|details| *details);
+                // A purchase's accounts do not name packages, so a season ticket's name stands for the whole basket.
+                details = self.describe_purchase(&order, order_count, order_count).map(|details| *details);
             }
         }
         if let RelayedCall::Refund(request, _metadata) = &call
