@@ -17,6 +17,8 @@ use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::{Money, PostingAccount};
 use crate::office::rows::OfficeRows;
 use crate::order::{Buyer, Order, OrderStatus};
+use crate::order_extension::OrderExtension;
+use crate::placement::{OrderPlacement, OrderSeats};
 use crate::pricing::SaleKind;
 pub(crate) use crate::pricing::{FeePart, share_order_fee};
 use crate::read::Reader;
@@ -47,6 +49,10 @@ pub struct BasketOrder {
     pub cards: Vec<CardCredential>,
     /// The [rest](crate::cards::CardSplit::rest) that the buyer saw. The checkout's expected total ignores cards.
     pub expected_rest: Option<i64>,
+    /// Further data to store with every order. Ignored for an exchange.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub extension: OrderExtension,
 }
 
 /// One hold of a [`BasketOrder`].
@@ -121,7 +127,43 @@ impl BasketOrder {
     /// Creates the request without optional data.
     #[must_use]
     pub const fn new(holds: Vec<BasketHold>, buyer: Buyer, payment: PaymentChoice) -> Self {
-        Self { holds, buyer, payment, campaign: None, cards: Vec::new(), expected_rest: None }
+        Self {
+            holds,
+            buyer,
+            payment,
+            campaign: None,
+            cards: Vec::new(),
+            expected_rest: None,
+            extension: OrderExtension::EMPTY,
+        }
+    }
+
+    /// Returns the order of the only hold, or `None` unless there is exactly one. The caller must apply the cards.
+    #[must_use]
+    pub fn into_placement(self) -> Option<OrderPlacement> {
+        let Self { holds, buyer, mut payment, campaign, cards: _, expected_rest: _, extension } = self;
+        let [BasketHold { hold, secret, answers }] = <[BasketHold; 1]>::try_from(holds).ok()?;
+        if let Some(checkout) = &mut payment.checkout {
+            checkout.answers.splice(0..0, answers);
+        }
+        Some(OrderPlacement { seats: OrderSeats::Held { hold, secret }, buyer, payment, campaign, extension })
+    }
+}
+
+impl From<OrderPlacement> for BasketOrder {
+    /// Returns a basket of one hold. It is empty if the seats are not held yet.
+    fn from(placement: OrderPlacement) -> Self {
+        let OrderPlacement { seats, buyer, payment, campaign, extension } = placement;
+        let holds = seats.hold().map(|hold| BasketHold::new(hold, seats.secret())).into_iter().collect();
+        Self { holds, buyer, payment, campaign, cards: Vec::new(), expected_rest: None, extension }
+    }
+}
+
+impl PlacedBasket {
+    /// Describes an order that was placed alone.
+    #[must_use]
+    pub fn single(order: OrderId, status: OrderStatus, total: Money) -> Self {
+        Self { first_order: order, orders: vec![order], status, total }
     }
 }
 

@@ -3,10 +3,11 @@
 //! The gateway moves the fee from the seller to the operator. It is not part of an order's postings, which record the
 //! money between the buyer and the seller.
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use crate::command::PaymentChoice;
+use crate::levels;
 use crate::order::{GatewayRefundState, Order, Refund, RefundStatus};
 
 /// The seller's gateway account and the operator's fee. Neither changes once the order is placed.
@@ -32,6 +33,16 @@ impl ConnectedCharge {
     pub fn fee_on(&self, total: i64) -> i64 {
         let fee = share(total, self.basis_points.into(), 10_000).saturating_add(self.fixed.into()).min(total);
         fee - fee % i64::from(self.step.max(1))
+    }
+
+    /// Returns the fee on a new charge. From feature level 21 on, it stays below the charge, as Stripe requires.
+    pub(crate) fn fee_at_level(&self, charge: i64, level: Level) -> i64 {
+        let fee = self.fee_on(charge);
+        if level >= levels::WHOLE_PURCHASES && fee > 0 && fee == charge {
+            fee - i64::from(self.step.max(1))
+        } else {
+            fee
+        }
     }
 }
 
@@ -100,6 +111,15 @@ mod tests {
         ] {
             let charge = ConnectedCharge { basis_points, fixed, step, ..ConnectedCharge::default() };
             assert_eq!(charge.fee_on(total), expected, "{charge:?} on {total}");
+        }
+    }
+
+    #[test]
+    fn fee_stays_one_step_below_the_charge() {
+        for (step, total, expected) in [(1, 50, 49), (10, 50, 40), (10, 55, 50), (1, 61, 60), (1, 0, 0)] {
+            let charge = ConnectedCharge { fixed: 60, step, ..ConnectedCharge::default() };
+            assert_eq!(charge.fee_at_level(total, levels::WHOLE_PURCHASES), expected);
+            assert_eq!(charge.fee_at_level(total, levels::CARDS), charge.fee_on(total));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The fields of an order that the exhaustive [`Order`](crate::Order) lacks.
 //!
-//! Erasure, exchange and adoption each destructure the record here, so a new field does not compile until all three
-//! handle it.
+//! Checkout, erasure, exchange and adoption each destructure the record here, so a new field does not compile until all
+//! four handle it.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -34,8 +34,27 @@ pub struct OrderExtension {
 }
 
 impl OrderExtension {
+    /// The default, for constant functions.
+    pub(crate) const EMPTY: Self = Self {
+        taken_by: None,
+        package: None,
+        card_message: String::new(),
+        cancellation: None,
+        is_subscription_ended: false,
+    };
+
     pub(crate) fn is_empty(&self) -> bool {
         *self == Self::default()
+    }
+
+    /// Adds a checkout's `input` to the fields that the ledger has set for the new order.
+    pub(crate) fn with_input(self, input: Self) -> Self {
+        let Self { taken_by, package: _, card_message, cancellation: _, is_subscription_ended: _ } = input;
+        Self {
+            taken_by: self.taken_by.or(taken_by),
+            card_message: if self.card_message.is_empty() { card_message } else { self.card_message },
+            ..self
+        }
     }
 
     /// Removes personal data. `clear` empties a text that mentions an erased person. If its second argument is `true`,

@@ -76,7 +76,7 @@ impl OrderPlacement {
     /// Encodes the seats, the buyer and the payment as a [`Command`].
     #[must_use]
     pub fn into_base_command(self) -> Command {
-        let Self { seats, buyer, payment, .. } = self;
+        let Self { seats, buyer, payment, campaign: _, extension: _ } = self;
         match seats {
             OrderSeats::Held { hold, secret } => {
                 Command::PlaceOrder(OrderRequest { hold, secret, buyer, payment })

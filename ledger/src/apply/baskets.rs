@@ -2,30 +2,25 @@
 
 use std::collections::BTreeSet;
 
+use super::order_checks::{CheckedOrder, ProposedOrder};
 use super::orders::{check_account, check_buyer};
 use super::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::basket::{
     BasketHold, BasketOrder, BasketRefusal, JoinedHold, MAX_HOLD_MS, MAX_HOLDS, MAX_TICKETS, PlacedBasket,
     price_holds,
 };
-use crate::checkout::{OrderDetails, check_answer_keys};
+use crate::checkout::check_answer_keys;
 use crate::command::{Holder, Outcome, Secret};
 use crate::commerce::{OrderAccount, Payment, Purchase};
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
-use crate::hold::{CustomerKey, Hold};
+use crate::hold::Hold;
 use crate::ids::{HoldId, OfficeId};
 use crate::money::Money;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, OrderStatus};
 use crate::refusal::Refusal;
 use crate::terms::Terms;
-
-/// The results of a hold's checks that its order stores.
-struct CheckedHold {
-    more_customers: Vec<CustomerKey>,
-    details: Option<Box<OrderDetails>>,
-}
 
 impl LedgerEntry<'_> {
     pub(super) fn join_holds(&mut self, listed: &[(HoldId, Secret)], extend: bool) -> ExtendedCommandResult {
@@ -53,7 +48,8 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn order_holds(&mut self, request: &BasketOrder) -> ExtendedCommandResult {
-        let BasketOrder { buyer, payment, .. } = request;
+        let BasketOrder { holds: _, buyer, payment, campaign, cards: _, expected_rest: _, extension } =
+            request;
         let listed: Vec<_> = request.holds.iter().map(|entry| (entry.hold, entry.secret)).collect();
         if let [(id, secret)] = listed[..]
             && !request.cards.is_empty()
@@ -110,10 +106,8 @@ impl LedgerEntry<'_> {
         }
         let mut ids: Vec<_> = orders.iter().map(|order| order.id).collect();
         let status = self.start_payment(orders, &mut holds, due, metadata)?;
-        if let Some(campaign) = &request.campaign {
-            for id in &ids {
-                self.attribute_order(*id, campaign)?;
-            }
+        for id in &ids {
+            self.store_optional_data(*id, campaign.as_deref(), extension)?;
         }
         let first_order = ids[0];
         ids[..=payer].rotate_left(1);
@@ -235,7 +229,7 @@ impl LedgerEntry<'_> {
         holds: &[Hold],
         terms: &[Terms],
         due: i64,
-    ) -> Result<Vec<CheckedHold>, ApplyError> {
+    ) -> Result<Vec<CheckedOrder>, ApplyError> {
         if let Some(checkout) =
             request.payment.checkout.as_ref().filter(|checkout| !checkout.answers.is_empty())
         {
@@ -259,27 +253,9 @@ impl LedgerEntry<'_> {
         hold: &Hold,
         earlier: &[Hold],
         due: i64,
-    ) -> Result<CheckedHold, ApplyError> {
+    ) -> Result<CheckedOrder, ApplyError> {
         let performance = hold.performance;
         self.check_orderable(performance)?;
-        let same: Vec<&Hold> =
-            earlier.iter().filter(|other| other.performance == performance).chain([hold]).collect();
-        // A subscriber keeps all their seats, even if that is more than the ticket limit.
-        let more_customers = if self.is_renewal_hold(entry.hold, hold)? {
-            Vec::new()
-        } else {
-            self.check_buyer_limit(performance, &request.buyer, &hold.customers, hold.places.len())?
-        };
-        let limit = self.inventory(performance)?.offer.terms.ticket_limit;
-        for customer in more_customers.iter().filter(|_customer| same.len() > 1) {
-            let uncounted = same.iter().filter(|other| !other.customers.contains(customer));
-            let tickets: usize = uncounted.map(|other| other.places.len()).sum();
-            let claimed = self.claims_against(performance, *customer, &request.buyer)?;
-            self.check_ticket_limit(performance, limit, *customer, claimed + tickets)?;
-        }
-        let tickets = same.iter().map(|other| other.places.len()).sum();
-        self.check_transfer(performance, (tickets, due), &request.buyer, &request.payment)?;
-
         let mut form = request.payment.checkout.clone();
         if form.is_some() || !entry.answers.is_empty() {
             let questions = &self.inventory(performance)?.offer.terms.rules().questions;
@@ -287,8 +263,20 @@ impl LedgerEntry<'_> {
             form.answers.retain(|answer| questions.iter().any(|question| question.key == answer.0));
             form.answers = [entry.answers.as_slice(), form.answers.as_slice()].concat();
         }
-        let details = self.check_form(performance, hold.pricing.as_deref(), None, form.as_deref())?;
-        Ok(CheckedHold { more_customers, details })
+        let earlier: Vec<&Hold> = earlier.iter().filter(|other| other.performance == performance).collect();
+        let proposed = ProposedOrder {
+            performance,
+            pricing: hold.pricing.as_deref(),
+            tickets: hold.places.len(),
+            customers: &hold.customers,
+            // A subscriber keeps all their seats, even if that is more than the ticket limit.
+            has_ticket_limit: !self.is_renewal_hold(entry.hold, hold)?,
+            earlier: &earlier,
+            total: None,
+            due,
+            form: form.as_deref(),
+        };
+        self.check_order(&proposed, &request.buyer, &request.payment)
     }
 }
 

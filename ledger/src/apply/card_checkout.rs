@@ -1,7 +1,7 @@
 //! The steps that cards add to an online checkout.
 
 use super::{ApplyError, ExtendedCommandResult, LedgerEntry};
-use crate::basket::{BasketOrder, PlacedBasket};
+use crate::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::cards::CardSplit;
 use crate::checkout::OrderDetails;
 use crate::command::{Outcome, PaymentChoice};
@@ -9,9 +9,9 @@ use crate::error::FatalError;
 use crate::extended::ExtendedOutcome;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::HoldId;
+use crate::levels;
 use crate::money::Money;
 use crate::order::Buyer;
-use crate::placement::{OrderPlacement, OrderSeats};
 use crate::pricing::PricingRefusal;
 use crate::terms::Terms;
 
@@ -33,7 +33,7 @@ impl LedgerEntry<'_> {
         let minimum = request.payment.checkout.as_ref().map_or(0, |checkout| checkout.minimum_charge);
         let split = self
             .card_rows()
-            .split_holds(&request.cards, holds, terms, minimum)?
+            .split_holds(&request.cards, holds, terms, minimum, self.level)?
             .map_err(ApplyError::Extended)?;
         if request.expected_rest.is_some_and(|expected| expected != split.rest) {
             let rest = Money { amount: split.rest, currency: terms[0].currency };
@@ -53,19 +53,19 @@ impl LedgerEntry<'_> {
         let shown_total = priced.total();
         let secret = priced.secret;
         let split = self.split_checkout(request, std::slice::from_mut(&mut priced), &terms)?;
-        let seats = OrderSeats::Held { hold: id, secret };
-        let mut placement = OrderPlacement::new(seats, request.buyer.clone(), request.payment.clone());
+        let mut placement = request.clone().into_placement().ok_or(BasketRefusal::HoldCount)?;
+        if self.level < levels::WHOLE_PURCHASES {
+            placement.campaign = None;
+        }
         if let Some(checkout) = &mut placement.payment.checkout {
             checkout.check_amounts(shown_total, split.rest, terms[0].currency)?;
             checkout.minimum_charge = 0;
-            checkout.answers = [request.holds[0].answers.as_slice(), checkout.answers.as_slice()].concat();
         }
         let outcome = self.order_hold(&placement, id, secret, Some(&HoldCards { split, priced }))?;
         let Outcome::Ordered { order, status, total } = outcome else {
             return Ok(Ok(ExtendedOutcome::Base(outcome)));
         };
-        let placed = PlacedBasket { first_order: order, orders: vec![order], status, total };
-        Ok(Ok(ExtendedOutcome::BasketOrdered(placed)))
+        Ok(Ok(ExtendedOutcome::BasketOrdered(PlacedBasket::single(order, status, total))))
     }
 
     /// Like [`make_order`](Self::make_order), but the payment is only for the amount that `cards` leave.

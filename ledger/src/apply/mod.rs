@@ -95,6 +95,7 @@ mod marketing;
 mod migration;
 mod office;
 mod on_sales;
+mod order_checks;
 mod order_recovery;
 mod orders;
 mod packages;

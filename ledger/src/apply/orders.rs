@@ -2,25 +2,28 @@
 
 use super::card_checkout::HoldCards;
 use super::erased_tables::Erased;
+use super::order_checks::{CheckedOrder, ProposedOrder};
 use super::state_updates::{booked_by, held_by, without_prices};
-use super::{ApplyError, CommandResult, LedgerEntry};
+use super::{CommandResult, LedgerEntry};
+use crate::campaigns::Campaign;
 use crate::change::OutboxTask;
 use crate::checkout::OrderDetails;
 use crate::command::{HoldRequest, Outcome, PaymentChoice, Secret};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
-use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::ids::{HoldId, OrderId};
 use crate::levels;
 use crate::lost_payments::Purchase;
 use crate::marketing::MarketingChoice;
 use crate::money::Money;
 use crate::order::{Buyer, Order, OrderStatus, PaymentStatus, Ticket, TicketStatus};
+use crate::order_extension::OrderExtension;
 use crate::placement::{OrderPlacement, OrderSeats};
 use crate::pricing::Pricing;
 use crate::quote::quote;
 use crate::refusal::Refusal;
 use crate::tables::order_key;
-use crate::terms::{PerformanceStatus, RefundPolicy, Terms};
+use crate::terms::{RefundPolicy, Terms};
 use crate::waiting_room::RoomPass;
 
 impl LedgerEntry<'_> {
@@ -54,43 +57,29 @@ impl LedgerEntry<'_> {
             return self.order_exchange(request, id, hold, &replacement, cards);
         }
         let link = self.load_payment_link(id, &hold)?;
-        let more = match link {
-            // As at the till, seats that a clerk chose are exempt from the ticket limit.
-            Some(_) => Vec::new(),
-            None => {
-                self.check_buyer_limit(hold.performance, &request.buyer, &hold.customers, hold.places.len())?
-            }
+        let OrderPlacement { buyer, payment, .. } = request;
+        let proposed = ProposedOrder {
+            performance: hold.performance,
+            pricing: hold.pricing.as_deref(),
+            tickets: hold.places.len(),
+            customers: &hold.customers,
+            // As at the till, seats that a clerk chose are exempt.
+            has_ticket_limit: link.is_none(),
+            earlier: &[],
+            total: Some(hold.total()),
+            due: cards.map_or_else(|| hold.total(), |cards| cards.split.rest),
+            form: payment.checkout.as_deref(),
         };
-        self.check_transfer(
-            hold.performance,
-            (hold.places.len(), cards.map_or_else(|| hold.total(), |cards| cards.split.rest)),
-            &request.buyer,
-            &request.payment,
-        )?;
-        let details =
-            self.check_checkout(hold.performance, hold.pricing.as_deref(), hold.total(), &request.payment)?;
+        let CheckedOrder { more_customers, details } = self.check_order(&proposed, buyer, payment)?;
         // All checks passed; no rejection past this point.
-        let outcome =
-            self.make_order_with(cards, (id, hold), &more, &request.buyer, &request.payment, details)?;
-        let outcome = self.store_optional_data(outcome, request)?;
+        let outcome = self.make_order_with(cards, (id, hold), &more_customers, buyer, payment, details)?;
+        if let Outcome::Ordered { order, .. } = outcome {
+            self.store_optional_data(order, request.campaign.as_deref(), &request.extension)?;
+        }
         if let (Some(link), Outcome::Ordered { order, .. }) = (link, &outcome) {
             self.start_link_payment(id, *order, link)?;
         }
         Ok(outcome)
-    }
-
-    /// Rejects an order for a performance that is canceled or over, and prepares the check of its ticket limit.
-    pub(super) fn check_orderable(&mut self, performance: PerformanceId) -> Result<(), ApplyError> {
-        let now_ms = self.at.now_ms;
-        let offer = &self.inventory(performance)?.offer;
-        match offer.status {
-            PerformanceStatus::Cancelled => return Err(Refusal::PerformanceCancelled.into()),
-            PerformanceStatus::Scheduled => {}
-        }
-        if offer.terms.has_ended(now_ms) {
-            return Err(Refusal::SaleOver.into());
-        }
-        Ok(self.upgrade_counts(performance)?)
     }
 
     fn hold_and_order(
@@ -104,30 +93,48 @@ impl LedgerEntry<'_> {
         check_account(payment)?;
         let mut granted = self.validate_hold(request)?;
         let owner_holds = self.check_pass(request.performance, pass, &mut granted)?;
-        let more =
-            self.check_buyer_limit(request.performance, buyer, &granted.customers, granted.places.len())?;
         let pricing = granted.pricing.as_deref();
         let total = quote(&granted.places).total + pricing.map_or(0, Pricing::extras);
-        self.check_transfer(request.performance, (granted.places.len(), total), buyer, payment)?;
-        let details = self.check_checkout(request.performance, pricing, total, payment)?;
+        let proposed = ProposedOrder {
+            performance: request.performance,
+            pricing,
+            tickets: granted.places.len(),
+            customers: &granted.customers,
+            has_ticket_limit: true,
+            earlier: &[],
+            total: Some(total),
+            due: total,
+            form: payment.checkout.as_deref(),
+        };
+        let CheckedOrder { more_customers, details } = self.check_order(&proposed, buyer, payment)?;
         // All checks passed; no rejection past this point.
         let (id, hold) = self.make_hold(request, granted)?;
         self.record_pass_hold(owner_holds, id)?;
-        let outcome = self.make_order(id, hold, &more, buyer, payment, details)?;
-        self.store_optional_data(outcome, placement)
-    }
-
-    /// Stores the parts of a placement that are kept beside its new order, and passes the outcome on.
-    fn store_optional_data(&mut self, outcome: Outcome, placement: &OrderPlacement) -> CommandResult {
-        if let Outcome::Ordered { order, .. } = &outcome {
-            if let Some(campaign) = &placement.campaign {
-                self.attribute_order(*order, campaign)?;
-            }
-            if !placement.extension.is_empty() {
-                self.save_extension(*order, &placement.extension)?;
-            }
+        let outcome = self.make_order(id, hold, &more_customers, buyer, payment, details)?;
+        if let Outcome::Ordered { order, .. } = outcome {
+            self.store_optional_data(order, placement.campaign.as_deref(), &placement.extension)?;
         }
         Ok(outcome)
+    }
+
+    /// Stores the parts of a checkout's input that are kept beside its new order.
+    pub(super) fn store_optional_data(
+        &mut self,
+        order: OrderId,
+        campaign: Option<&Campaign>,
+        input: &OrderExtension,
+    ) -> Result<(), FatalError> {
+        if let Some(campaign) = campaign {
+            self.attribute_order(order, campaign)?;
+        }
+        if input.is_empty() {
+            return Ok(());
+        }
+        let mut extension = input.clone();
+        if self.level >= levels::WHOLE_PURCHASES {
+            extension = self.load_extension(order)?.with_input(extension);
+        }
+        self.save_extension(order, &extension)
     }
 
     pub(super) fn make_order(
@@ -159,10 +166,11 @@ impl LedgerEntry<'_> {
     ) -> Result<(Order, Purchase), FatalError> {
         let id = OrderId(self.next_id(hold.performance));
         let now_ms = self.at.now_ms;
+        let level = self.level;
         let terms = &self.inventory_mut(hold.performance)?.offer.terms;
         let mut connected = payment.connected.clone();
         if let Some(connected) = &mut connected {
-            connected.fee = connected.fee_on(hold.amount_due());
+            connected.fee = connected.fee_at_level(hold.amount_due(), level);
         }
         let purchase = Purchase {
             performance: hold.performance,
@@ -203,7 +211,7 @@ impl LedgerEntry<'_> {
         for (order, (_id, hold)) in orders.iter_mut().zip(&mut *holds) {
             let charged = if order.is_basket_member() { 0 } else { due };
             if let Some(connected) = &mut order.choice.connected {
-                connected.fee = connected.fee_on(charged);
+                connected.fee = connected.fee_at_level(charged, self.level);
             }
             hold.order = Some(order.id);
             if due == 0 {

@@ -4,7 +4,7 @@ use super::declined_holds::PricedHold;
 use super::promo_codes::code_use;
 use super::{ApplyError, CommandResult, LedgerEntry, seat_selection};
 use crate::checkout::{Checkout, HoldOptions, MAX_ANSWER_CHARS, OrderDetails, Repricing};
-use crate::command::{PaymentChoice, PricedSeat};
+use crate::command::PricedSeat;
 use crate::exchange::ExchangeRefusal;
 use crate::ids::{HoldId, PerformanceId};
 use crate::levels;
@@ -138,18 +138,8 @@ impl LedgerEntry<'_> {
         Ok(hold.into_outcome(request.hold, currency))
     }
 
-    /// Checks an order for seats that cost `total`. Returns the details to store with the order.
-    pub(super) fn check_checkout(
-        &mut self,
-        performance: PerformanceId,
-        pricing: Option<&Pricing>,
-        total: i64,
-        payment: &PaymentChoice,
-    ) -> Result<Option<Box<OrderDetails>>, ApplyError> {
-        self.check_form(performance, pricing, Some(total), payment.checkout.as_deref())
-    }
-
-    /// Like [`check_checkout`](Self::check_checkout). Without a `total`, the caller checks the amounts.
+    /// Checks an order for seats that cost `total`, and returns the details to store with it. Without a `total`, the
+    /// caller checks the amounts.
     pub(super) fn check_form(
         &mut self,
         performance: PerformanceId,

@@ -4,10 +4,11 @@
 //!    visit's value plus its surcharge. Fees stay.
 //! 2. Gift cards pay in the order in which they were entered, for anything but cards.
 //! 3. Gift cards pay less if the rest would be below the gateway's minimum.
+//! 4. If a pass leaves less than that minimum, the rest is waived as a discount, from feature level 21 on.
 
 use std::cmp::Reverse;
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{
@@ -16,9 +17,11 @@ use super::{
 };
 use crate::command::PricedSeat;
 use crate::error::FatalError;
+use crate::exchange::lines::set_amount;
 use crate::extended::ExtendedRefusal;
 use crate::hold::Hold;
 use crate::ids::{CardId, EventId, OrderId, PerformanceId};
+use crate::levels;
 use crate::money::Currency;
 use crate::office::rows::OfficeRows;
 use crate::pricing::{LineKind, Pricing};
@@ -111,6 +114,7 @@ impl<R: OfficeRows> CardRows<'_, R> {
         holds: &mut [Hold],
         terms: &[Terms],
         minimum_charge: i64,
+        level: Level,
     ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
         let Some(first) = terms.first().filter(|_terms| !entered.is_empty()) else {
             return Ok(Ok(CardSplit { parts: Vec::new(), rest: holds.iter().map(Hold::amount_due).sum() }));
@@ -128,11 +132,15 @@ impl<R: OfficeRows> CardRows<'_, R> {
                 exchange_credit: hold.exchange.as_ref().map(|replacement| replacement.credit),
             });
         }
-        self.split(
-            entered,
-            &mut items,
-            SplitRules { currency: first.currency, minimum_charge, is_online: true },
-        )
+        let rules = SplitRules { currency: first.currency, minimum_charge, is_online: true };
+        let mut result = self.split(entered, &mut items, rules)?;
+        if let Ok(split) = &mut result
+            && level >= levels::WHOLE_PURCHASES
+            && (1..minimum_charge).contains(&split.rest)
+        {
+            split.waive_rest(&mut items);
+        }
+        Ok(result)
     }
 
     fn find_usable(
@@ -161,7 +169,7 @@ impl<R: OfficeRows> CardRows<'_, R> {
 }
 
 impl Reader<'_> {
-    /// Divides [priced](Self::price_basket) holds among cards, as ordering them does. Passes change the holds' prices.
+    /// Like [`quote_cards_at_level`](Self::quote_cards_at_level), for feature level 20.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record, or if a hold's performance does not exist.
@@ -172,11 +180,26 @@ impl Reader<'_> {
         minimum_charge: i64,
         now_ms: u64,
     ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
+        self.quote_cards_at_level(entered, holds, minimum_charge, now_ms, levels::CARDS)
+    }
+
+    /// Divides [priced](Self::price_basket) holds among cards, as ordering them does. Passes change the holds' prices.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record, or if a hold's performance does not exist.
+    pub fn quote_cards_at_level(
+        &self,
+        entered: &[CardCredential],
+        holds: &mut [Hold],
+        minimum_charge: i64,
+        now_ms: u64,
+        level: Level,
+    ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
         let Some(cards) = self.card_rows(now_ms)? else {
             return Ok(Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::Unknown }));
         };
         let terms = self.terms_of_holds(holds)?;
-        cards.split_holds(entered, holds, &terms, minimum_charge)
+        cards.split_holds(entered, holds, &terms, minimum_charge, level)
     }
 }
 
@@ -274,6 +297,31 @@ impl CardSplit {
                 self.add_part(index, state, amount, Vec::new());
             }
         }
+    }
+
+    /// Discounts every line to the amount that a pass pays for it. Gift cards pay nothing of a rest this small. Does
+    /// nothing without a visit, or if a card is being sold, because that would create a balance that nobody paid for.
+    fn waive_rest(&mut self, items: &mut [SaleItem<'_>]) {
+        let has_visit = self.parts.iter().any(|part| !part.tickets.is_empty());
+        if !has_visit || items.iter().any(|item| item.event.is_card_product()) {
+            return;
+        }
+        for (index, item) in items.iter_mut().enumerate() {
+            for line in &mut item.pricing.lines {
+                let pays_line = |part: &&CardPart| {
+                    part.tickets.iter().any(|ticket| line.kind == LineKind::Ticket(*ticket))
+                };
+                let visit = self.parts_of(index).find(pays_line);
+                let paid = visit.map_or(0, |part| part.amount / part.tickets.len() as i64);
+                if line.amount() > paid {
+                    if let Some(ticket) = line.ticket() {
+                        item.places[ticket].price -= line.amount() - paid;
+                    }
+                    set_amount(line, paid);
+                }
+            }
+        }
+        self.rest = 0;
     }
 
     fn add_part(&mut self, item: usize, state: &CardState, amount: i64, tickets: Vec<u8>) {

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use marquee_ledger::basket::{BasketHold, BasketOrder};
+use marquee_ledger::campaigns::Campaign;
 use marquee_ledger::card_products::{CardHoldRequest, CardProduct, CardProductKind};
 use marquee_ledger::cards::{
     CardAction, CardCode, CardCommand, CardCredential, CardEvent, CardRefusal, CardState, CardStatus,
@@ -16,8 +17,9 @@ use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::discarded::DiscardedCommand;
 use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::ids::CardId;
+use marquee_ledger::office::OfficeOutcome;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, RefundStatus};
-use marquee_ledger::pricing::SalesRules;
+use marquee_ledger::pricing::{FeeScope, PricingRefusal, SalesRules};
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::rules::Prohibition;
 use marquee_ledger::terms::Terms;
@@ -26,8 +28,11 @@ use marquee_ledger::{
     Order, OrderId, OrganizationId, Outcome, PerformanceId, Refusal, levels,
 };
 
+use crate::baskets::basket;
+use crate::exchanges::prices::fee;
 use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
 use crate::imported_orders::go_live;
+use crate::phone_orders::{link_command, reserve_command};
 
 pub(crate) const SELLER: OrganizationId = OrganizationId(1);
 const PRODUCT: PerformanceId = PerformanceId::from_parts(2, VENUE, 30);
@@ -346,6 +351,66 @@ fn a_card_that_was_spent_from_stays_with_its_holder_when_staff_change_the_buyer(
         let stays = is_spent && level == levels::WHOLE_PURCHASES;
         assert_eq!(shop.find(&given, true).is_ok(), stays);
         assert_eq!(shop.card(card).card.code_for_buyer().is_none(), stays);
+    }
+}
+
+#[test]
+fn a_rest_below_the_minimum_after_a_pass_is_waived() {
+    let mut shop = Shop::new();
+    let fee = fee(FeeScope::Ticket, 30, "0");
+    let rules = Some(Arc::new(SalesRules { fees: vec![fee], ..SalesRules::default() }));
+    let terms = Terms { rules, ..fixture::default_terms() };
+    shop.apply(Command::AmendPerformance { performance: PERFORMANCE, terms }).unwrap();
+    // Each visit leaves the fee and a surcharge of 0.10.
+    let mut terms = worth(8_000);
+    let mut pass_terms = PassTerms::new(800, 9);
+    pass_terms.covers_up_to = Some(990);
+    terms.pass = Some(pass_terms);
+    let cards = [shop.issue(terms), shop.issue(worth(10))];
+    let hold = shop.hold(&[0]);
+    let rejected = shop.order_holds(&[hold], &cards);
+    assert!(matches!(
+        rejected,
+        Err(ExtendedRefusal::Base(Refusal::Pricing(PricingRefusal::BelowMinimum(_))))
+    ));
+
+    shop.0.level = levels::WHOLE_PURCHASES;
+    let id = shop.order_holds(&[hold], &cards).unwrap();
+    let order = shop.order(id);
+    let lines: Vec<_> = order.lines().iter().map(|line| (line.amount(), line.discount)).collect();
+    assert_eq!((order.status, order.total, lines), (OrderStatus::Booked, 800, vec![(800, 10), (0, 30)]));
+    assert_eq!(cards.map(|card| shop.card(card).available), [7_200, 10]);
+    shop.cancel(id, CancellingParty::Seller).unwrap();
+    assert_eq!((shop.card(cards[0]).available, shop.gateway_refunds(id)), (8_000, 0));
+
+    let two_visits = shop.buy(&[1, 2], &cards[..1]).unwrap();
+    assert_eq!(shop.capture(two_visits, 80), OrderStatus::Booked);
+}
+
+#[test]
+fn a_phone_order_paid_by_card_keeps_its_campaign_and_extension() {
+    for level in [levels::CARDS, levels::WHOLE_PURCHASES] {
+        let mut shop = Shop::new();
+        shop.0.level = level;
+        let card = shop.issue(worth(5_000));
+        let reserve = reserve_command(fixture::hold_seats("ann", &[0]).selection);
+        let reserved = shop.apply(Command::Office(PERFORMANCE.office(), Box::new(reserve)));
+        let Ok(Outcome::Office(outcome)) = reserved else { panic!("{reserved:?}") };
+        let OfficeOutcome::Reserved(hold) = *outcome else { panic!("{outcome:?}") };
+        shop.submit(&link_command(hold, "ann", 60)).unwrap();
+        let is_kept = level == levels::WHOLE_PURCHASES;
+        let mut request = basket(&[hold]);
+        request.cards = vec![shop.credential(card)];
+        request.campaign = Campaign::new(["newsletter", "", "", "", ""]).map(Box::new);
+        if is_kept {
+            "Enjoy".clone_into(&mut request.extension.card_message);
+        }
+        let placed = shop.submit(&ExtendedCommand::OrderHolds(Box::new(request)));
+        let Ok(ExtendedOutcome::BasketOrdered(placed)) = placed else { panic!("{placed:?}") };
+        let campaign = shop.0.read(|reader| reader.order_campaign(placed.first_order)).unwrap();
+        let extension = shop.0.read(|reader| reader.order_extension(placed.first_order)).unwrap();
+        assert_eq!((campaign.is_some(), extension.card_message == "Enjoy"), (is_kept, is_kept));
+        assert_eq!(extension.taken_by.as_deref(), Some("Kim"));
     }
 }
 

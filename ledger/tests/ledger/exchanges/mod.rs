@@ -8,7 +8,7 @@ mod discarded;
 mod discounts;
 mod imported;
 mod merge;
-mod prices;
+pub(crate) mod prices;
 mod purchases;
 mod races;
 mod recovery;

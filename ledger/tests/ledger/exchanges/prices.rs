@@ -16,7 +16,7 @@ use marquee_ledger::{Command, Outcome, PerformanceId, Refusal, levels};
 use super::{LATER, SUPPORT, Theater, exchange_rules, request, terms_with};
 use crate::fixture::{self, PERFORMANCE, VENUE};
 
-pub(super) fn fee(scope: FeeScope, fixed: i64, percent: &str) -> Fee {
+pub(crate) fn fee(scope: FeeScope, fixed: i64, percent: &str) -> Fee {
     Fee {
         name: "Fee".to_owned(),
         scope,
