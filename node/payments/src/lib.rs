@@ -72,3 +72,10 @@ pub use marquee_outbound::{InvalidWebhookSecret, Secret, StandardWebhook, Webhoo
 pub use marquee_retry::BreakerState;
 pub use relay::{RelayTransport, RelayedCall, RelayedGateway};
 pub use trace_headers::TraceHeaders;
+
+/// Returns the function that gives the named gateway's lowest charge for a currency code, in minor units, or `None` if
+/// the gateway charges any amount. It takes a name, because a box office sells without the gateway's key.
+#[must_use]
+pub fn minimum_charge_of(gateway: &str) -> Option<fn(&str) -> i64> {
+    (gateway == "stripe").then_some(stripe::minimum_charge as fn(&str) -> i64)
+}

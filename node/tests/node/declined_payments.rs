@@ -5,10 +5,13 @@ use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use crate::baskets;
-use crate::pages::{Browser, body_text};
+use crate::organizer::organizer_browser;
+use crate::pages::{Browser, body_text, field_value};
 use crate::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
+use crate::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
 use crate::test_cluster::with_timeout;
 use crate::test_node::TestResponse;
+use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 use crate::visitor_quotas::behind_proxy;
 
 const WIFI: (&str, &str) = ("x-forwarded-for", "203.0.113.9");
@@ -76,6 +79,66 @@ async fn a_hold_gets_five_declines_alone_or_in_a_basket_and_retries_do_not_count
     blocked.assert_problem(429, "too-many-declines");
     assert!(!blocked.header("retry-after").is_empty());
     assert_eq!(repeat().await["id"], first["id"]);
+    show.close().await;
+}
+
+/// Has five payments declined at the checkout to which `held` redirects. A good card must then be blocked.
+async fn assert_sixth_payment_is_blocked(browser: &mut Browser<'_>, held: &TestResponse) {
+    let checkout = held.header("location").split('?').next().unwrap();
+    let cookies = browser.cookies.clone();
+    let mut statuses = Vec::new();
+    for method in ["card_declined"; 5].into_iter().chain(["card_ok"]) {
+        // This browser ignores cookie paths, so a declined order's token would replace that of a payment link.
+        browser.cookies.extend(cookies.clone());
+        let page = Box::pin(browser.follow(held)).await;
+        let holds = field_value(&page, "holds");
+        let form =
+            [("holds", holds.as_str()), ("method", method), ("email", "ada@example.com"), ("name", "Ada")];
+        statuses.push(Box::pin(browser.submit_once(&page, checkout, &form)).await.status.as_u16());
+    }
+    assert_eq!(statuses, [303, 303, 303, 303, 303, 429], "{checkout}");
+}
+
+#[tokio::test]
+async fn the_limit_covers_renewals_season_tickets_payment_links_and_exchanges() {
+    let (show, catcher) = start_with_mail().await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    season.import(&package, "", SUBSCRIBERS).await;
+    let renewals = format!("/organizer{package}/renewals");
+    post(&mut organizer_browser(&show.house), &renewals, &[("step", "invite")]).await;
+    let link = first_link(&wait_for_email(&catcher, "ada@example.com", "Renew your seats: Fridays").await);
+    let mut subscriber = Browser::new(&show.house);
+    let held = post(&mut subscriber, &link, &[("seat-0", "adult"), ("seat-1", "")]).await;
+    assert_sixth_payment_is_blocked(&mut subscriber, &held).await;
+
+    let mut newcomer = Browser::new(&show.house);
+    newcomer.get("/session").await;
+    let held = post(&mut newcomer, &format!("{package}/seats"), &[("quantity", "1")]).await;
+    assert_sixth_payment_is_blocked(&mut newcomer, &held).await;
+
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let staff = [("authorization", bearer.as_str())];
+    let form = json!({"selection": {"seats": [show.seat_id(0).await]}, "name": "Ada"});
+    let reservation = show.post(&show.performance_path("reservations"), &staff, &form).await.json();
+    let path = format!("/v1/reservations/{}/payment-link", reservation["id"].as_str().unwrap());
+    let link = show.post(&path, &staff, &json!({"email": "ada@example.com"})).await.json();
+    let url = link["url"].as_str().unwrap();
+    let mut caller = Browser::new(&show.house);
+    let opened = caller.get(&url[url.find("/checkout/").unwrap()..]).await;
+    assert_sixth_payment_is_blocked(&mut caller, &opened).await;
+
+    let seat = |concession: &str| json!({"best_available": {"quantity": 1, "concessions": [concession]}});
+    let hold = show.post(&show.performance_path("holds"), &[], &seat("child")).await.json();
+    let old = show.book(&hold, "card_ok").await.json();
+    let path = format!("/v1/bookings/{}/exchanges", old["id"].as_str().unwrap());
+    let hold = show.post(&path, &staff, &json!({"selection": seat("adult")})).await.json();
+    let difference =
+        json!({"hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_declined"}});
+    for _attempt in 0..5 {
+        assert_eq!(show.post("/v1/bookings", &[WAIT], &difference).await.json()["status"], "declined");
+    }
+    show.post("/v1/bookings", &[WAIT], &difference).await.assert_problem(429, "too-many-declines");
     show.close().await;
 }
 

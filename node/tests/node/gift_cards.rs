@@ -23,7 +23,7 @@ async fn manage(show: &SalesFixture, path: &str, body: &Value) -> TestResponse {
     Box::pin(show.post(path, &[("authorization", &show.bearer(ORGANIZER, &[Role::Organizer]))], body)).await
 }
 
-async fn issue(show: &SalesFixture, amount: i64) -> Value {
+pub(crate) async fn issue(show: &SalesFixture, amount: i64) -> Value {
     let body = json!({"venue_id": venue(show), "currency": "USD", "amount": amount, "reason": "Prize"});
     let card = manage(show, "/v1/gift-cards", &body).await.json();
     assert_eq!(card["balance"], amount, "{card}");

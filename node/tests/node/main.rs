@@ -80,6 +80,7 @@ mod notifications;
 mod openapi_conformance;
 mod operator_setup;
 mod order_imports;
+mod order_input;
 mod order_lines;
 mod organization_status;
 mod organizations;

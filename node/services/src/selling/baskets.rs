@@ -1,15 +1,12 @@
 //! Several holds that expire together and are ordered with one payment.
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::basket::{BasketOrder, BasketRefusal, MAX_HOLDS, MAX_TICKETS, PlacedBasket};
-use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Order, OrderId, Refusal, RequestKey, levels,
-};
+use marquee_ledger::basket::{BasketOrder, BasketRefusal, MAX_HOLDS, MAX_TICKETS};
+use marquee_ledger::{ExtendedRefusal, HoldId, Order, OrderId, levels};
 
-use super::orders::{OrderWithReceipt, needs_invoice};
+use super::SalesService;
+use super::orders::OrderWithReceipt;
 use super::permissions::CallerCredentials;
-use super::{SalesError, SalesService};
 use crate::organizations::payment_blocks::seller_id;
 use crate::{Problem, kinds};
 
@@ -40,7 +37,7 @@ impl SalesService {
         }
         orders.retain(|other| {
             let caller = caller.within_purchase(std::slice::from_ref(order), other);
-            !other.is_card_sale() && (other.id == order.id || self.order_role(other, &caller).is_some())
+            other.kind().is_admission() && (other.id == order.id || self.order_role(other, &caller).is_some())
         });
         self.sort_by_start(&mut orders);
         Ok(orders)
@@ -62,7 +59,7 @@ impl SalesService {
     }
 
     /// Rejects holds of different sellers. The ledger can compare only the sellers that it has recorded.
-    fn check_one_seller(&self, basket: &BasketOrder) -> Result<(), Problem> {
+    pub(super) fn check_one_seller(&self, basket: &BasketOrder) -> Result<(), Problem> {
         let mut basket_seller = None;
         for item in &basket.holds {
             let Some(hold) = self.find_hold(item.hold)? else { continue };
@@ -74,49 +71,6 @@ impl SalesService {
             }
         }
         Ok(())
-    }
-
-    /// Places an order for each hold. The payment is in progress when this returns.
-    pub(super) async fn submit_basket(
-        &self,
-        key: Option<RequestKey>,
-        mut basket: BasketOrder,
-    ) -> Result<PlacedBasket, Problem> {
-        let holds: Vec<_> = basket.holds.iter().map(|item| (item.hold, item.secret)).collect();
-        self.check_one_seller(&basket)?;
-        // The holds have one seller and currency, so the first one stands for all.
-        let &(first, secret) = holds.first().ok_or_else(basket_limit)?;
-        self.choose_account_for_hold(&mut basket.payment, first)?;
-        self.check_hold_not_suspended(first)?;
-        let needs_invoice = needs_invoice(&basket.payment);
-        if basket.payment.method == BANK_TRANSFER_GATEWAY {
-            self.choose_bank_transfer(&mut basket.payment, &basket.buyer).await?;
-        }
-        let find_performance = || Ok::<_, Failure>(self.find_hold(first)?.map(|hold| hold.performance));
-        self.complete_checkout(&mut basket.payment, find_performance)?;
-        let explain = self.limit_to_free_orders(&mut basket.payment, find_performance)?;
-
-        let pending = self.0.replica.context().traces.begin_order(secret);
-        let command = ExtendedCommand::OrderHolds(Box::new(basket));
-        let placed = match self.0.replica.submit_extended(key, command).await?.result {
-            Ok(ExtendedOutcome::BasketOrdered(placed)) => placed,
-            Ok(other) => return Err(Problem::unexpected(&other)),
-            Err(ExtendedRefusal::Base(refusal)) => return Err(explain(SalesError::Refused(refusal)).into()),
-            // A retry with a different idempotency key learns whether the first attempt created the orders.
-            Err(ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal: Refusal::UnknownHold })) => {
-                return Err(about_hold(self.missing_hold_refusal(hold, Some(secret), None)?.into(), hold));
-            }
-            Err(refusal) => return Err(basket_problem(refusal)),
-        };
-        pending.finish(placed.first_order);
-
-        for (&(hold, _secret), &order) in holds.iter().zip(&placed.orders) {
-            self.count_as_ordered(hold, order)?;
-            if needs_invoice {
-                Box::pin(self.invoice_new_order(order)).await;
-            }
-        }
-        Ok(placed)
     }
 }
 

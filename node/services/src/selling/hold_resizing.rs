@@ -37,7 +37,7 @@ impl SalesService {
     }
 
     /// Returns the lock whose readers keep the hold from being resized.
-    pub(super) fn size_lock(&self, hold: HoldId) -> &RwLock<()> {
+    fn size_lock(&self, hold: HoldId) -> &RwLock<()> {
         &self.0.size_locks[(hold.0 % SIZE_LOCKS as u128) as usize]
     }
 

@@ -16,6 +16,7 @@ mod bank_transfers;
 pub(crate) mod baskets;
 pub mod branding;
 mod campaigns;
+mod checkout;
 mod code_guesses;
 pub mod codes;
 mod comps;

@@ -1,25 +1,21 @@
-//! Orders: placing, waiting for payment, reading, canceling and refunding.
+//! Orders: waiting for payment, reading, canceling and refunding.
 
 use std::time::Duration;
 
 use marquee_cluster::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty, PaymentChoice};
+use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty};
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer, OrderStatus, PaymentStatus};
-use marquee_ledger::placement::OrderPlacement;
+use marquee_ledger::order::{Buyer, OrderStatus, PaymentStatus};
 use marquee_ledger::rules::{Action, Party, Prohibition};
 use marquee_ledger::{
-    AccountId, BookingNumber, Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Order,
-    OrderId, Outcome, PerformanceId, Refusal, RequestKey, TicketId,
+    AccountId, BookingNumber, Command, Order, OrderId, Outcome, Refusal, RequestKey, TicketId,
 };
 use marquee_state::levels;
 use tokio::time::Instant;
 
-use super::documents::has_billing_address;
-use super::unpaid_limit::{ClientNetwork, is_paid};
 use super::{SalesError, SalesService, unexpected_outcome};
 #[doc(hidden)]
 pub use crate::compat::selling::orders::*;
@@ -34,109 +30,6 @@ pub struct OrderWithReceipt {
 }
 
 impl SalesService {
-    /// Places an order. The payment is in progress when this returns. Seats that are not held yet count toward the
-    /// unpaid-seat limit of the client's network; `from` is `None` for exempt clients.
-    #[compile_once]
-    pub(crate) async fn submit_order(
-        &self,
-        from: Option<ClientNetwork>,
-        key: Option<RequestKey>,
-        mut placement: OrderPlacement,
-    ) -> Result<OrderId, SalesError> {
-        let hold = placement.seats.hold();
-        let requested = placement.seats.request().map(|request| request.performance);
-        if let Some(hold) = hold {
-            self.choose_account_for_hold(&mut placement.payment, hold)?;
-            self.check_hold_not_suspended(hold)?;
-        } else if let Some(performance) = requested {
-            self.check_on_sale(key, performance).await?;
-            self.choose_account(&mut placement.payment, Some(performance));
-        }
-        let needs_invoice = needs_invoice(&placement.payment);
-        if placement.payment.method == BANK_TRANSFER_GATEWAY {
-            Box::pin(self.choose_bank_transfer(&mut placement.payment, &placement.buyer)).await?;
-        }
-        let find_performance = || match hold {
-            Some(hold) => Ok(self.find_hold(hold)?.map(|found| found.performance)),
-            None => Ok(requested),
-        };
-        self.complete_checkout(&mut placement.payment, find_performance)?;
-        let explain = self.limit_to_free_orders(&mut placement.payment, find_performance)?;
-        let counted = match placement.seats.request() {
-            Some(request) => self.count_unpaid_seats(from, key, request)?,
-            None => None,
-        };
-
-        let secret = placement.seats.secret();
-        let pending = self.0.replica.context().traces.begin_order(secret);
-        let extended = placement.extended_command(self.0.replica.feature_level()).map(Box::new);
-        let command = placement.into_base_command();
-        let result = match hold {
-            Some(_) => self.submit_sale(key, command, extended).await,
-            None => self.submit_counted(counted.as_ref(), key, command, extended).await,
-        };
-        let outcome = match (result, hold) {
-            // A retry with a different idempotency key learns whether the first attempt created an order.
-            (Err(SalesError::Refused(Refusal::UnknownHold)), Some(hold)) => {
-                return Err(self.missing_hold_refusal(hold, Some(secret), None)?.into());
-            }
-            (result, _) => result.map_err(explain)?,
-        };
-        let Outcome::Ordered { order, .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
-        pending.finish(order);
-
-        if let Some(hold) = hold {
-            self.count_as_ordered(hold, order)?;
-        } else if let (Some(counted), Some(performance)) = (&counted, requested) {
-            let until_ms = self.payment_deadline_ms(performance);
-            self.0.unpaid.record_grant(counted, order.0, until_ms, self.0.replica.now_ms());
-            self.stop_counting_if_paid(order)?;
-        }
-        if needs_invoice {
-            Box::pin(self.invoice_new_order(order)).await;
-        }
-        Ok(order)
-    }
-
-    /// Submits a command, or its [extended form](OrderPlacement::extended_command) if it has one.
-    pub(super) async fn submit_sale(
-        &self,
-        key: Option<RequestKey>,
-        command: Command,
-        extended: Option<Box<ExtendedCommand>>,
-    ) -> Result<Outcome, SalesError> {
-        let Some(extended) = extended else { return self.submit(key, command).await };
-        // Boxed, so that other orders do not carry this future.
-        match Box::pin(self.0.replica.submit_extended(key, *extended)).await?.result {
-            Ok(ExtendedOutcome::Base(outcome)) => Ok(outcome),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-            other => Err(unexpected_outcome(&other)),
-        }
-    }
-
-    /// Keeps counting a hold's seats toward the unpaid-seat limit until its order is paid or expires.
-    pub(super) fn count_as_ordered(&self, hold: HoldId, order: OrderId) -> Result<(), Failure> {
-        let Some(performance) = self.0.unpaid.performance_of(hold.0) else { return Ok(()) };
-        self.0.unpaid.record_order(hold.0, order, self.payment_deadline_ms(performance));
-        self.stop_counting_if_paid(order)
-    }
-
-    /// Returns the earliest time at which an order placed now could expire unpaid.
-    fn payment_deadline_ms(&self, performance: PerformanceId) -> u64 {
-        let payment_ms = self.performance(performance).map_or(0, |known| known.sale.pace.payment_ms);
-        self.0.replica.now_ms().saturating_add(payment_ms)
-    }
-
-    /// Stops counting an order's seats as unpaid if the order was paid before the unpaid-seat limiter learned
-    /// its id.
-    fn stop_counting_if_paid(&self, id: OrderId) -> Result<(), Failure> {
-        let progress = self.0.replica.snapshot()?.ledger()?.order_progress(id)?;
-        if progress.is_some_and(|(status, _payment)| is_paid(status)) {
-            self.0.unpaid.record_payment(id.0);
-        }
-        Ok(())
-    }
-
     /// Waits until the order's payment succeeds, fails or needs action from the buyer, and returns the order.
     /// After `wait`, returns its current state.
     ///
@@ -359,10 +252,6 @@ impl SalesService {
         tracing::info!(%order, %by, "canceling or refunding an order on the buyer's behalf");
         (self.0.replica.feature_level() >= levels::REFUND_ISSUERS).then_some(by)
     }
-}
-
-pub(super) fn needs_invoice(payment: &PaymentChoice) -> bool {
-    payment.method == BANK_TRANSFER_GATEWAY || has_billing_address(payment)
 }
 
 /// Returns whether the order's payment is pending and needs no action from the buyer.

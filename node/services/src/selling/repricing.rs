@@ -6,7 +6,6 @@ use marquee_ledger::checkout::Repricing;
 use marquee_ledger::command::{HoldRequest, PaymentChoice, PlacedHold};
 use marquee_ledger::pricing::{Percent, PricingRefusal, SaleKind};
 use marquee_ledger::{Command, Hold, Outcome, PerformanceId, Refusal, RequestKey};
-use marquee_payments::stripe;
 use marquee_state::levels;
 
 use super::{SalesError, SalesService, unexpected_outcome};
@@ -76,10 +75,10 @@ impl SalesService {
             return Ok(());
         }
         let checkout = payment.checkout.get_or_insert_default();
-        if payment.gateway == "stripe"
+        if let Some(minimum_charge) = marquee_payments::minimum_charge_of(&payment.gateway)
             && let Some(performance) = performance()?.and_then(|id| self.performance_or_draft(id))
         {
-            checkout.minimum_charge = stripe::minimum_charge(performance.sale.currency.code());
+            checkout.minimum_charge = minimum_charge(performance.sale.currency.code());
         }
         Ok(())
     }

@@ -15,7 +15,7 @@ use marquee_cluster::card_testing::PaymentOutcome;
 use marquee_ledger::basket::BasketOrder;
 use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
-use marquee_ledger::placement::{OrderPlacement, OrderSeats};
+use marquee_ledger::placement::OrderPlacement;
 use marquee_ledger::{HoldId, OrderId, RequestKey};
 use tokio::time::{Instant, sleep};
 
@@ -39,7 +39,7 @@ pub(super) enum PaymentPermit {
 }
 
 impl SalesService {
-    /// Counts a single order. `network` is `None` for exempt clients, to whom only the limit per hold applies.
+    /// Counts an order for seats that are not held yet. `network` is `None` for exempt clients.
     pub(super) async fn admit_order_payment(
         &self,
         network: Option<ClientNetwork>,
@@ -49,28 +49,21 @@ impl SalesService {
         if placement.payment.method == BANK_TRANSFER_GATEWAY {
             return Ok(PaymentPermit::Exempt);
         }
-        let mut payers = Payer::of_client(network, &placement.buyer);
-        let venue = if let OrderSeats::Held { hold, secret } = placement.seats {
-            payers.push(Payer::Hold(hold, secret.0));
-            hold.partition()
-        } else {
-            placement.seats.request().ok_or_else(Problem::hold_expired)?.performance.partition()
-        };
+        let request = placement.seats.request().ok_or_else(Problem::hold_expired)?;
+        let venue = request.performance.partition();
+        let payers = Payer::of_client(network, &placement.buyer);
         self.admit_payment(venue, key, &payers).await.or_else(|problem| {
-            let total = match placement.seats.request() {
-                Some(request) => self.seat_count_if_free(request)?.map(|_seats| 0),
-                None => self.total_if_nothing_due(placement.seats.hold())?,
-            };
+            let total = self.seat_count_if_free(request)?.map(|_seats| 0);
             self.admit_if_free(venue, &mut placement.payment, total, problem)
         })
     }
 
-    /// Like [`admit_order_payment`](Self::admit_order_payment), for the one payment of a basket.
+    /// Counts the one payment for held seats. `network` is `None` for exempt clients, to whom only the limit per hold
+    /// applies.
     pub(super) async fn admit_basket_payment(
         &self,
         network: Option<ClientNetwork>,
         key: Option<RequestKey>,
-        venue: u32,
         basket: &mut BasketOrder,
     ) -> Result<PaymentPermit, Problem> {
         // The ledger enforces the expected rest.
@@ -78,6 +71,7 @@ impl SalesService {
         if is_prepaid || basket.payment.method == BANK_TRANSFER_GATEWAY {
             return Ok(PaymentPermit::Exempt);
         }
+        let venue = basket.holds.first().ok_or_else(Problem::hold_expired)?.hold.partition();
         let mut payers = Payer::of_client(network, &basket.buyer);
         payers.extend(basket.holds.iter().map(|item| Payer::Hold(item.hold, item.secret.0)));
         self.admit_payment(venue, key, &payers).await.or_else(|problem| {

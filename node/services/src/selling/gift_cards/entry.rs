@@ -11,7 +11,7 @@ use marquee_ledger::cards::{
 };
 use marquee_ledger::promo_codes::code_key;
 use marquee_ledger::{Currency, Hold, VenueId};
-use marquee_payments::stripe;
+use marquee_payments::minimum_charge_of;
 
 use super::parse_code;
 use crate::office::read_ledger;
@@ -54,14 +54,13 @@ pub fn quote_cards(
 ) -> Result<CardSplit, Problem> {
     let venue = holds.first().ok_or_else(Problem::hold_expired)?.performance.partition();
     let cards = enter_cards(context, venue, entered)?;
-    let minimum = if context.selling().gateway_name() == "stripe" {
-        stripe::minimum_charge(currency.code())
-    } else {
-        0
-    };
+    let minimum = minimum_charge_of(context.selling().gateway_name()).map_or(0, |rule| rule(currency.code()));
     let now_ms = context.replica().now_ms();
-    read_ledger(context.replica(), |ledger| ledger.quote_cards(&cards, holds, minimum, now_ms))?
-        .map_err(basket_problem)
+    let level = context.replica().feature_level();
+    read_ledger(context.replica(), |ledger| {
+        ledger.quote_cards_at_level(&cards, holds, minimum, now_ms, level)
+    })?
+    .map_err(basket_problem)
 }
 
 /// Hashes the cards of a payment. A wrong one is only counted: the ledger rejects it, unless the request is a retry.

@@ -1,16 +1,14 @@
 //! Joining holds into a basket, and ordering them with one payment.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::basket::{BasketHold, BasketOrder, MAX_HOLDS, PlacedBasket};
+use marquee_ledger::basket::{BasketHold, MAX_HOLDS, PlacedBasket};
 use marquee_ledger::command::Secret;
-use marquee_ledger::placement::OrderSeats;
-use marquee_ledger::{ExtendedCommand, Hold, HoldId, RequestKey};
+use marquee_ledger::{ExtendedCommand, HoldId, RequestKey};
 
+use super::checkout::missing_payment;
+use super::held_checkout::{HeldCheckout, OrderCommand};
 use super::{OrderInput, hold_secret};
-use crate::office::read_ledger;
-use crate::quotas::Quotas;
 use crate::selling::baskets::{about_hold, basket_limit, basket_problem};
-use crate::selling::gift_cards::enter_cards;
 use crate::{Problem, RequestContext, kinds};
 
 /// A hold to order with others.
@@ -63,47 +61,15 @@ pub async fn book_basket(
     context: &RequestContext,
     key: Option<RequestKey>,
     items: Vec<BasketItem>,
-    mut input: OrderInput,
+    input: OrderInput,
 ) -> Result<PlacedBasket, Problem> {
     let holds = resolve_tokens(context, items)?;
-    let first = holds[0].hold;
-    let cards = enter_cards(context, first.partition(), &input.gift_cards)?;
-    let mut expected_rest = input.expected_rest;
-    if input.method.is_none() && !cards.is_empty() {
-        // Nothing reaches the gateway, because the cards must pay for everything.
-        input.method = Some("hosted".to_owned());
-        expected_rest = Some(0);
+    if input.method.is_none() && input.gift_cards.is_empty() {
+        return Err(missing_payment());
     }
-    let skips_buyer = input.skips_buyer(context, first)?;
-    if input.method.is_none() {
-        return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`"));
-    }
-    let (contact, placement) =
-        input.validate(context, OrderSeats::Held { hold: first, secret: Secret(0) })?;
-    let buyer = if skips_buyer { placement.buyer } else { contact.into_caller(context).await? };
-    let mut basket = BasketOrder::new(holds, buyer, placement.payment);
-    basket.campaign = placement.campaign;
-    basket.cards = cards;
-    basket.expected_rest = expected_rest;
-
-    let selling = context.selling();
-    let permit =
-        selling.admit_basket_payment(context.buyer_network(), key, first.partition(), &mut basket).await?;
-    let placed = submit_within_quotas(context, key, basket).await;
-    selling.finish_payment(permit, placed.as_ref().map(|placed| placed.first_order))?;
-    placed
-}
-
-async fn submit_within_quotas(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    mut basket: BasketOrder,
-) -> Result<PlacedBasket, Problem> {
-    // A free hold has the same total at any size, so it must not grow after it has been counted.
-    let ids: Vec<HoldId> = basket.holds.iter().map(|item| item.hold).collect();
-    let _guards = context.selling().lock_sizes(&ids).await;
-    let quotas = basket_quotas(context, &mut basket).await?;
-    quotas.enforce(key, Box::pin(context.selling().submit_basket(key, basket))).await
+    let mut basket = input.into_basket(context, holds[0].hold).await?;
+    basket.holds = holds;
+    HeldCheckout::new(context, key, OrderCommand::Basket).place(basket).await
 }
 
 /// Returns at least one hold, each with the secret for the ledger to check.
@@ -121,35 +87,4 @@ fn resolve_tokens(context: &RequestContext, items: Vec<BasketItem>) -> Result<Ve
         holds.push(item);
     }
     Ok(holds)
-}
-
-/// Returns the quotas for the payment and for each free hold, also beside paid ones. Ties the order to the total that
-/// is checked here, so that a concurrent change cannot make it free.
-async fn basket_quotas<'a>(
-    context: &'a RequestContext,
-    basket: &mut BasketOrder,
-) -> Result<Quotas<'a>, Problem> {
-    let mut quotas = Quotas::for_payment(context.node(), &basket.payment, &basket.buyer);
-    let Some(network) = context.buyer_network() else { return Ok(quotas) };
-    // The ledger handles a missing hold: it replays a retry and rejects anything else.
-    let holds = read_ledger(context.replica(), |ledger| {
-        let mut holds = Vec::new();
-        for item in &basket.holds {
-            holds.extend(ledger.hold(item.hold)?.filter(|hold| hold.secret == item.secret));
-        }
-        ledger.price_basket(&mut holds)?;
-        Ok(holds)
-    })?;
-    let checkout = basket.payment.checkout.get_or_insert_default();
-    let total = *checkout.expected_total.get_or_insert(holds.iter().map(Hold::total).sum());
-    for hold in holds {
-        if total == 0 || hold.total() == 0 {
-            let seats = u32::try_from(hold.places.len()).unwrap_or(u32::MAX);
-            let free =
-                Quotas::for_free_booking(context.node(), network, hold.performance, seats, &basket.buyer)
-                    .await;
-            quotas.merge(free.exempt_team(context.claims.as_ref(), hold.performance));
-        }
-    }
-    Ok(quotas)
 }

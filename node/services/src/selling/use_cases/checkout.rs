@@ -1,7 +1,7 @@
-//! Placing orders. Free orders have their own quotas, because they are booked at once and so escape the unpaid-seat
-//! limit.
+//! The input of a checkout, and placing a single order.
 
 use marquee_compile_once::compile_once;
+use marquee_ledger::basket::{BasketHold, BasketOrder};
 use marquee_ledger::campaigns::Campaign;
 use marquee_ledger::checkout::Checkout;
 use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret, Selection};
@@ -9,12 +9,13 @@ use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::order_extension::OrderExtension;
 use marquee_ledger::placement::{OrderPlacement, OrderSeats};
-use marquee_ledger::{Hold, HoldId, OrderId, PerformanceId, RequestKey};
-use marquee_state::accounts::Claims;
+use marquee_ledger::{HoldId, OrderId, PerformanceId, RequestKey};
 
+use super::held_checkout::{HeldCheckout, OrderCommand};
 use super::{BasketItem, Contact, admit_hold, book_basket, hold_secret, place_hold, seat_problem};
 use crate::quotas::Quotas;
 use crate::selling::SalesError;
+use crate::selling::gift_cards::enter_cards;
 use crate::selling::unpaid_limit::ClientNetwork;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
@@ -53,21 +54,61 @@ impl OrderInput {
         Self { return_url, ..Self::default() }
     }
 
+    /// Validates the input for a checkout that starts with the hold `first`. The caller must set the basket's holds.
+    pub(super) async fn into_basket(
+        mut self,
+        context: &RequestContext,
+        first: HoldId,
+    ) -> Result<BasketOrder, Problem> {
+        let cards = enter_cards(context, first.partition(), &self.gift_cards)?;
+        if self.method.is_none() && !cards.is_empty() {
+            // Nothing reaches the gateway, because the cards must pay for everything.
+            self.method = Some("hosted".to_owned());
+            self.expected_rest = Some(0);
+        }
+        let skips_buyer = self.skips_buyer(context, first)?;
+        if self.method.is_none() && !skips_buyer {
+            return Err(missing_payment());
+        }
+        let expected_rest = self.expected_rest;
+        let (contact, placement) =
+            self.validate(context, OrderSeats::Held { hold: first, secret: Secret(0) })?;
+        let mut basket = BasketOrder::from(placement);
+        basket.cards = cards;
+        basket.expected_rest = expected_rest;
+        if !skips_buyer {
+            basket.buyer = contact.into_caller(context).await?;
+        }
+        Ok(basket)
+    }
+
     /// An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
-    pub(super) fn skips_buyer(&self, context: &RequestContext, hold: HoldId) -> Result<bool, Problem> {
+    fn skips_buyer(&self, context: &RequestContext, hold: HoldId) -> Result<bool, Problem> {
         let is_incomplete =
             self.method.is_none() || (self.contact.email.is_none() && context.claims.is_none());
         Ok(is_incomplete && context.selling().find_hold(hold)?.is_none_or(|hold| hold.exchange.is_some()))
     }
 
     /// Returns the contact, and a placement whose buyer the caller must set from it.
-    pub(super) fn validate(
+    fn validate(
         self,
         context: &RequestContext,
         seats: OrderSeats,
     ) -> Result<(Contact, OrderPlacement), Problem> {
+        let Self {
+            contact,
+            method,
+            gateway: expected_gateway,
+            marketing_consent,
+            checkout,
+            campaign,
+            extension,
+            gift_cards: _,
+            expected_rest: _,
+            return_url,
+        } = self;
         let gateway = context.selling().gateway_name();
-        if self.gateway.is_some_and(|expected| expected != gateway) {
+        if expected_gateway.is_some_and(|expected| expected != gateway) {
             return Err(Problem::new(kinds::PAYMENT_METHOD_UNKNOWN)
                 .with_field_error("/payment/gateway", format!("this node uses the payment gateway {gateway}"))
                 .with_extension("gateways", vec![gateway]));
@@ -75,25 +116,29 @@ impl OrderInput {
         let max = PAYMENT_METHOD_BYTES_MAX;
         let is_token =
             |text: &str| (1..=max).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic());
-        if !self.method.as_deref().is_none_or(is_token) {
+        if !method.as_deref().is_none_or(is_token) {
             let detail =
                 format!("must be the gateway's payment method token: up to {max} visible ASCII characters");
             return Err(Problem::invalid("/payment/method", &detail));
         }
         let payment = PaymentChoice {
             gateway: gateway.to_owned(),
-            marketing: MarketingChoice::at_checkout(self.marketing_consent && self.method.is_some()),
-            method: self.method.unwrap_or_default(),
-            return_url: self.return_url,
+            marketing: MarketingChoice::at_checkout(marketing_consent && method.is_some()),
+            method: method.unwrap_or_default(),
+            return_url,
             seller: context.selling().seller_name(),
             connected: None,
-            checkout: self.checkout,
+            checkout,
         };
         let mut placement = OrderPlacement::new(seats, Buyer::default(), payment);
-        placement.campaign = self.campaign;
-        placement.extension = self.extension;
-        Ok((self.contact, placement))
+        placement.campaign = campaign;
+        placement.extension = extension;
+        Ok((contact, placement))
     }
+}
+
+pub(super) fn missing_payment() -> Problem {
+    Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`")
 }
 
 /// Places an order for a hold's seats. The payment is in progress when this returns.
@@ -114,25 +159,10 @@ pub async fn book_hold(
             .await?
             .first_order);
     }
-    let skips_buyer = input.skips_buyer(context, hold)?;
-    if input.method.is_none() && !skips_buyer {
-        return Err(Problem::new(kinds::INVALID_BODY).with_field_error("", "missing field `payment`"));
-    }
     // Invalid input is reported before a missing token.
-    let (contact, mut placement) = input.validate(context, OrderSeats::Held { hold, secret: Secret(0) })?;
-    if !skips_buyer {
-        placement.buyer = contact.into_caller(context).await?;
-    }
-    placement.seats = OrderSeats::Held { hold, secret: hold_secret(context, hold, token)? };
-    let quotas = Quotas::for_payment(context.node(), &placement.payment, &placement.buyer);
-    let order = Box::pin(order_within_quotas(
-        context.node(),
-        context.buyer_network(),
-        context.claims.as_ref(),
-        key,
-        placement,
-    ));
-    quotas.enforce(key, order).await
+    let mut basket = input.into_basket(context, hold).await?;
+    basket.holds = vec![BasketHold::new(hold, hold_secret(context, hold, token)?)];
+    Ok(HeldCheckout::new(context, key, OrderCommand::Single).place(basket).await?.first_order)
 }
 
 /// Holds seats and places the order in one step.
@@ -221,48 +251,8 @@ pub async fn place_order_within_quotas(
     key: Option<RequestKey>,
     request: OrderRequest,
 ) -> Result<OrderId, Problem> {
-    order_within_quotas(node, network, None, key, request.into()).await
-}
-
-async fn order_within_quotas(
-    node: &dyn NodeServices,
-    network: Option<ClientNetwork>,
-    claims: Option<&Claims>,
-    key: Option<RequestKey>,
-    mut request: OrderPlacement,
-) -> Result<OrderId, Problem> {
-    if let (Some(network), Some(id)) = (network, request.seats.hold()) {
-        // The ledger handles a missing hold: it replays a retry and rejects anything else.
-        let hold = node.selling().find_hold(id)?.filter(|hold| hold.secret == request.seats.secret());
-        // The order is tied to the total that is checked here, so a concurrent change cannot make it free.
-        let mut total = hold.as_ref().map(Hold::total);
-        if node.selling().has_order_lines() {
-            let checkout = request.payment.checkout.get_or_insert_default();
-            total = checkout.expected_total.or(total);
-            checkout.expected_total = total;
-        }
-        if let Some(hold) = hold.filter(|hold| total == Some(0) && hold.exchange.is_none()) {
-            // Boxed, so that paid orders do not carry this large future.
-            return Box::pin(async move {
-                // A free hold has the same total at any size, so it must not grow after it has been counted.
-                let _guard = node.selling().size_lock(id).read().await;
-                let hold = node.selling().find_hold(id)?.unwrap_or(hold);
-                let (performance, seats) =
-                    (hold.performance, u32::try_from(hold.places.len()).unwrap_or(u32::MAX));
-                let quotas = Quotas::for_free_booking(node, network, performance, seats, &request.buyer)
-                    .await
-                    .exempt_team(claims, performance);
-                let order =
-                    async { node.selling().submit_order(None, key, request).await.map_err(Problem::from) };
-                quotas.enforce(key, order).await
-            })
-            .await;
-        }
-    }
-    let permit = node.selling().admit_order_payment(network, key, &mut request).await?;
-    let order = node.selling().submit_order(None, key, request).await.map_err(Problem::from);
-    node.selling().finish_payment(permit, order.as_ref().copied())?;
-    order
+    let checkout = HeldCheckout { node, network, claims: None, key, command: OrderCommand::Single };
+    Ok(checkout.place(OrderPlacement::from(request).into()).await?.first_order)
 }
 
 /// Returns the quotas for holding and booking in one step. They are empty if the request cannot be free.

@@ -8,6 +8,7 @@ mod card_sales;
 mod checkout;
 mod documents;
 mod erasure;
+mod held_checkout;
 mod holds;
 mod input;
 mod inventory;
