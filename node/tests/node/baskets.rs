@@ -237,6 +237,35 @@ async fn losing_or_removing_a_line_and_visiting_another_venue_keep_the_rest() {
 }
 
 #[tokio::test]
+async fn choosing_a_performance_again_asks_whether_to_add_or_replace() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let seats = format!("/performances/{}", show.performance);
+    let mut browser = Browser::new(&show.house);
+    let (first, _page) = add(&mut browser, &seats, ("quantity", "2")).await;
+    let (hamlet, page) = add(&mut browser, &add_play(&show, "Hamlet", 1, json!({})).await, ONE_SEAT).await;
+    assert_eq!(count(&page, "repeated-choice"), 0);
+
+    let (second, page) = add(&mut browser, &seats, ONE_SEAT).await;
+    let unanswered = "required data-testid=\"keep-all\">";
+    assert_shows(&page, 200, &["before (2 tickets, $90.00)", "everything (3 tickets, $135.00)", unanswered]);
+    let answer = format!("keep_all.{second}");
+    let changes = format!("/checkout/{second}/changes");
+    let page = submit(&mut browser, &page, &changes, &[(answer.as_str(), "yes")]).await;
+    assert_shows(&page, 200, &["data-testid=\"keep-all\" checked>"]);
+
+    let (third, page) = add(&mut browser, &seats, ("tickets.0.adult", "3")).await;
+    assert_eq!(count(&page, "repeated-choice"), 1);
+    assert_shows(&page, 200, &["before (3 tickets, $135.00)", "new choice (3 tickets", unanswered]);
+    let release = format!("/checkout/{third}/release");
+    let replaced = browser.submit_once(&page, &release, &[("replace", &third.to_string())]).await;
+    let page = browser.follow(&replaced).await;
+    assert_eq!((count(&page, "basket-line"), count(&page, "repeated-choice")), (2, 0));
+    let is_held = |hold| show.house.app.selling.find_hold(hold).unwrap().is_some();
+    assert_eq!([first, second, third, hamlet].map(is_held), [false, false, true, true]);
+    show.close().await;
+}
+
+#[tokio::test]
 async fn a_basket_takes_neither_a_strangers_hold_nor_too_many_tickets() {
     let show = Box::pin(SalesFixture::open()).await;
     let mut browser = Browser::new(&show.house);

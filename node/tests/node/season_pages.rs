@@ -23,17 +23,17 @@ use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 
 const NEW: &str = "/organizer/packages/new";
 const SERIES: [(&str, &str); 3] = [("name", "Fridays"), ("kind", "series"), ("price.best.adult", "72")];
-const IMPORTING: [(&str, &str); 2] = [("renewal", "import"), ("renew_until", "2099-11-01T12:00")];
-const SUBSCRIBERS: &str = "Name;E-mail;Row;Seat\nAda King;ada@example.com;A;1\nAda\u{a0}King;;A;2.0\nBo;bo@example.com;B;1\nCy;;B;2\n";
+pub(crate) const IMPORTING: [(&str, &str); 2] = [("renewal", "import"), ("renew_until", "2099-11-01T12:00")];
+pub(crate) const SUBSCRIBERS: &str = "Name;E-mail;Row;Seat\nAda King;ada@example.com;A;1\nAda\u{a0}King;;A;2.0\nBo;bo@example.com;B;1\nCy;;B;2\n";
 
 /// Two plays at $45 a seat, as the ids of each event and its performance.
-struct Season<'s> {
+pub(crate) struct Season<'s> {
     show: &'s SalesFixture,
     plays: Vec<(String, String)>,
 }
 
 impl<'s> Season<'s> {
-    async fn new(show: &'s SalesFixture, fields: Value) -> Self {
+    pub(crate) async fn new(show: &'s SalesFixture, fields: Value) -> Self {
         let mut plays = Vec::new();
         for (title, day) in [("Hamlet", 1), ("Medea", 2)] {
             let path = Box::pin(add_play(show, title, day, fields.clone())).await;
@@ -53,13 +53,13 @@ impl<'s> Season<'s> {
     }
 
     /// Creates the package, and returns its path in the shop.
-    async fn create(&self, fields: &[(&str, &str)]) -> String {
+    pub(crate) async fn create(&self, fields: &[(&str, &str)]) -> String {
         assert_shows(&self.save(NEW, fields).await, 303, &[]);
         let list = organizer_browser(&self.show.house).get("/organizer/packages").await;
         link_starting(&list, "/packages/")
     }
 
-    async fn import(&self, package: &str, query: &str, file: &str) -> Value {
+    pub(crate) async fn import(&self, package: &str, query: &str, file: &str) -> Value {
         let request = build_request("POST", &format!("/v1{package}/subscriber-imports?{query}"))
             .header("authorization", self.show.bearer(ORGANIZER, &[Role::Organizer]));
         self.show.house.send(request.body(Full::from(file.to_owned())).unwrap()).await.json()
@@ -81,7 +81,7 @@ fn link_starting(page: &TestResponse, start: &str) -> String {
 }
 
 /// Opens a page, and submits its form to the same URL.
-async fn post(browser: &mut Browser<'_>, path: &str, fields: &[(&str, &str)]) -> TestResponse {
+pub(crate) async fn post(browser: &mut Browser<'_>, path: &str, fields: &[(&str, &str)]) -> TestResponse {
     let page = Box::pin(browser.get(path)).await;
     assert_shows(&page, 200, &[]);
     Box::pin(browser.submit(&page, path, fields)).await
@@ -199,6 +199,24 @@ async fn staff_transfer_one_date_and_refund_the_remaining_ones_with_one_email() 
         }
     }
     assert_eq!(queued, 1);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_second_choice_of_a_series_can_replace_the_whole_first_one() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let season = Season::new(&show, json!({})).await;
+    let seats = format!("{}/seats", season.create(&[]).await);
+    let mut guest = Browser::new(&show.house);
+    guest.get("/session").await;
+    let held = post(&mut guest, &seats, &[("quantity", "2")]).await;
+    assert!(!body_text(&guest.follow(&held).await).contains("repeated-choice"));
+    let held = post(&mut guest, &seats, &[("quantity", "1")]).await;
+    let page = guest.follow(&held).await;
+    assert_shows(&page, 200, &["Already in your basket: Fridays", "before ($144.00)", "new choice ($72.00)"]);
+    let release = format!("{}/release", held.header("location").split('?').next().unwrap());
+    let replaced = guest.submit_once(&page, &release, &[("replace", &field_value(&page, "replace"))]).await;
+    assert_eq!(field_value(&guest.follow(&replaced).await, "expected_total"), "7200");
     show.close().await;
 }
 

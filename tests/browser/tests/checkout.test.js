@@ -155,6 +155,30 @@ test("standing room has steppers and one button, with and without JavaScript", a
   }
 });
 
+test("a buyer who chooses again cannot pay before replacing or confirming the earlier choice", async () => {
+  const organizer = await signedIn(node, "organizer");
+  const id = await putStandingOnSale(organizer, (await putOnSale(organizer)).venue);
+  for (const javaScriptEnabled of [true, false]) {
+    const { context, page } = await newPerson(browser, node.url, { viewport: PHONE, javaScriptEnabled });
+    for (const quantity of ["2", "3"]) {
+      await page.goto(`/performances/${id}`);
+      if (javaScriptEnabled) await page.locator("#ticket-form[data-ready]").waitFor();
+      await page.getByLabel("Quantity: Adult").fill(quantity);
+      await page.getByRole("button", { name: "Continue" }).click();
+      await page.getByTestId("pay").waitFor();
+    }
+    await page.locator("[name=name]").fill("Ada");
+    await page.locator("[name=email]").fill("ada@example.com");
+    await page.getByTestId("pay").click();
+    await page.locator("[data-testid=keep-all]:focus").waitFor();
+    if (javaScriptEnabled) await inspect(page, "repeated-choice");
+    await page.getByTestId("replace-choice").click();
+    await totalIs(page, "$45.00");
+    assert.equal(await page.getByTestId("repeated-choice").count(), 0);
+    await context.close();
+  }
+});
+
 test("a hall with seats and an area has one way to continue with standing tickets", async () => {
   const organizer = await signedIn(node, "organizer");
   const { venue } = await putOnSale(organizer);

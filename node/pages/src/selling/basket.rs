@@ -6,7 +6,7 @@ use marquee_http::Problem;
 use marquee_ledger::basket::MAX_HOLDS;
 use marquee_ledger::command::Holder;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Hold, HoldId, OrderId};
+use marquee_ledger::{Hold, HoldId, OrderId, OrderKind};
 use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::BasketItem;
@@ -39,6 +39,8 @@ pub(super) struct BasketLine {
     pub(super) id: HoldId,
     pub(super) hold: Hold,
     pub(super) details: PerformanceDetails,
+    /// The kind of order that the hold becomes. An exchange always counts as tickets.
+    pub(super) kind: OrderKind,
     /// Starts the names of the line's form fields. Empty for the hold in the URL.
     pub(super) prefix: String,
 }
@@ -57,6 +59,11 @@ pub(crate) fn checkout_path(holds: &[HoldId]) -> String {
         [only] => format!("/checkout/{only}"),
         [first, others @ ..] => format!("/checkout/{first}?with={}", format_holds(others)),
     }
+}
+
+/// Returns whether the details are those of a performance, and not of a gift card or pass.
+pub(super) fn has_date(details: &PerformanceDetails) -> bool {
+    !details.is_undated()
 }
 
 pub(super) fn format_holds(holds: &[HoldId]) -> String {
@@ -94,7 +101,7 @@ impl Basket {
             is_standalone,
         };
         match hold {
-            Some(hold) => basket.lines.push(BasketLine { id, hold, details, prefix: String::new() }),
+            Some(hold) => basket.lines.push(BasketLine::new(id, hold, details, String::new())),
             None => basket.lost.push((id, details)),
         }
         if !is_standalone {
@@ -111,7 +118,7 @@ impl Basket {
             !basket
                 .lines
                 .iter()
-                .any(|line| line.hold.is_package() && line.hold.performance == lost.performance.id)
+                .any(|line| line.kind.is_in_package() && line.hold.performance == lost.performance.id)
         });
         if !basket.lines.iter().all(BasketLine::is_canceled) {
             let canceled = basket.lines.extract_if(.., |line| line.is_canceled());
@@ -146,7 +153,7 @@ impl Basket {
             Some(hold) if !can_join(page_context, &hold) => {}
             Some(hold) if hold.order.is_some() => self.hidden.extend(entry),
             Some(hold) if hold.expires_at_ms > now_ms => {
-                self.lines.push(BasketLine { id, hold, details, prefix: format!("{id}.") });
+                self.lines.push(BasketLine::new(id, hold, details, format!("{id}.")));
             }
             _ if recent.is_some() && !was_ordered(page_context, id)? => self.lost.push((id, details)),
             Some(_) | None => {}
@@ -174,8 +181,17 @@ impl Basket {
     /// Returns the lines that are shown and removed together with `line`: all of its package, or else itself.
     pub(super) fn set_of(&self, line: &BasketLine) -> Vec<&BasketLine> {
         let is_in_package =
-            |other: &BasketLine| line.hold.is_package() && other.hold.secret == line.hold.secret;
+            |other: &BasketLine| line.kind.is_in_package() && other.hold.secret == line.hold.secret;
         self.lines.iter().filter(|other| other.id == line.id || is_in_package(other)).collect()
+    }
+
+    /// Returns the lines in which the buyer chose the performance, package or card of `line` before.
+    pub(super) fn earlier_choices(&self, line: &BasketLine) -> Vec<&BasketLine> {
+        let is_same_product = |other: &BasketLine| match line.package_name() {
+            Some(name) => other.package_name() == Some(name) && other.hold.secret != line.hold.secret,
+            None => other.kind == line.kind && other.hold.performance == line.hold.performance,
+        };
+        self.lines.iter().filter(|other| other.id < line.id && is_same_product(other)).collect()
     }
 
     /// Returns the line that carries the basket's one donation.
@@ -209,13 +225,28 @@ impl Basket {
 }
 
 impl BasketLine {
+    fn new(id: HoldId, hold: Hold, details: PerformanceDetails, prefix: String) -> Self {
+        let kind = match (has_date(&details), hold.is_package()) {
+            (false, _) => OrderKind::GiftCardSale,
+            (true, true) => OrderKind::SeasonTicket,
+            (true, false) => OrderKind::Tickets,
+        };
+        Self { id, hold, details, kind, prefix }
+    }
+
+    /// Returns the name of the line's package, which its ticket lines carry.
+    pub(super) fn package_name(&self) -> Option<&str> {
+        let pricing = self.hold.pricing.as_ref().filter(|_pricing| self.kind.is_in_package())?;
+        Some(&pricing.lines.first()?.name)
+    }
+
     pub(super) fn field(&self, name: &str) -> String {
         format!("{}{name}", self.prefix)
     }
 
     /// Returns whether the line is a package's date or a card. Its tickets cannot be changed and take no promo code.
     pub(super) fn has_fixed_price(&self) -> bool {
-        self.hold.is_package() || self.details.is_undated()
+        self.kind != OrderKind::Tickets
     }
 
     /// Marks a problem as caused by this line.

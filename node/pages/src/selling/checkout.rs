@@ -57,6 +57,8 @@ pub(crate) struct ReleaseForm {
     remove: Option<String>,
     /// Continues at the seat selection.
     change: Option<String>,
+    /// Keeps this line, and releases the earlier choices of its performance, package or card.
+    replace: Option<String>,
 }
 
 /// Shows the checkout page. The token in a payment link is moved to a cookie.
@@ -251,7 +253,7 @@ async fn book(
     input.method = Some(method.to_owned());
     input.gift_cards = form.applied_cards();
     input.expected_rest = rest;
-    let is_single = basket.lines.len() == 1 && !first.hold.is_package();
+    let is_single = basket.lines.len() == 1 && !first.kind.is_in_package();
     // An exchange keeps the buyer and the answers of the old order.
     if first.hold.exchange.is_none() {
         input.contact = Contact::from_page(&form.email, &form.name);
@@ -297,24 +299,29 @@ pub(crate) async fn extend_hold(
     }
 }
 
-/// Releases one line of the basket.
+/// Releases one line of the basket, or those that it replaces.
 pub(crate) async fn release_hold(
     page_context: PageContext,
     Id(id): Id<HoldId>,
     posted: PostedForm<ReleaseForm>,
 ) -> Result<Response, Problem> {
-    let ReleaseForm { remove, change } = &posted.form;
+    let ReleaseForm { remove, change, replace } = &posted.form;
     let basket = open_basket!(&page_context, Basket::load(&page_context, id, &[])?);
-    let named = remove.as_ref().or(change.as_ref()).map_or(Some(id), |hold| hold.parse().ok());
+    let named =
+        remove.as_ref().or(change.as_ref()).or(replace.as_ref()).map_or(Some(id), |hold| hold.parse().ok());
     let Some(line) = named.and_then(|hold| basket.line(hold)) else {
         return Ok(redirect_to(&format!("/checkout/{id}")));
     };
+    if replace.is_some() {
+        let earlier: Vec<HoldId> = basket.earlier_choices(line).iter().map(|line| line.id).collect();
+        return release(&page_context, &basket, &earlier, &checkout_path(&[line.id])).await;
+    }
     let released: Vec<HoldId> = basket.set_of(line).iter().map(|line| line.id).collect();
     let next = if remove.is_some() {
         checkout_path(basket.ids().into_iter().find(|hold| !released.contains(hold)).as_slice())
     } else if let Some(replacement) = &line.hold.exchange {
         format!("/bookings/{}/exchange", replacement.order)
-    } else if line.hold.is_package()
+    } else if line.kind.is_in_package()
         && let Some(held) = read_ledger(&page_context.app.replica, |ledger| {
             ledger.package_hold(line.hold.performance, line.id)
         })?

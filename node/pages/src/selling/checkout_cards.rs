@@ -13,6 +13,7 @@ use marquee_texts::Texts;
 
 use super::basket::{Basket, format_holds, parse_holds};
 use super::checkout_form::CheckoutForm;
+use super::checkout_lines::hold_lines;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::PageContext;
 
@@ -28,6 +29,8 @@ pub(super) struct CardsView {
     pub(super) rest: i64,
     pub(super) rest_words: String,
     pub(super) is_repriced: bool,
+    /// The rest that was too small to charge. Empty if there is none.
+    pub(super) waived: String,
     pub(super) rejected: String,
     pub(super) fault: String,
 }
@@ -96,7 +99,7 @@ impl CardsView {
     ) -> Result<Self, Problem> {
         let mut view = Self {
             is_offered: page_context.app.replica.feature_level() >= levels::CARDS
-                && basket.lines.iter().any(|line| !line.details.is_undated() && line.hold.amount_due() > 0)
+                && basket.lines.iter().any(|line| line.kind.is_admission() && line.hold.amount_due() > 0)
                 && has_cards(page_context, basket.first().details.performance.venue)?,
             rest: priced.iter().map(Hold::amount_due).sum(),
             ..Self::default()
@@ -156,8 +159,16 @@ impl CardsView {
         self.applied = encoded.join("&");
         self.rest_words = texts.money(self.rest, performance.sale.currency);
         self.is_repriced = priced.iter().map(Hold::total).ne(unpaid.iter().map(Hold::total));
+        let waived = sum_discounts(priced) - sum_discounts(&unpaid);
+        if waived > 0 {
+            self.waived = texts.money(waived, performance.sale.currency);
+        }
         Ok(())
     }
+}
+
+fn sum_discounts(holds: &[Hold]) -> i64 {
+    holds.iter().flat_map(hold_lines).map(|line| line.discount).sum()
 }
 
 impl CardRow {

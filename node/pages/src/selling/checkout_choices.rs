@@ -116,8 +116,8 @@ async fn apply_to_line(
 
 /// Prices the current choices again, with the current tax.
 pub(super) async fn refresh_prices(page_context: &PageContext, basket: &Basket) -> Result<(), Problem> {
-    for BasketLine { id, hold, details, .. } in &basket.lines {
-        if hold.exchange.is_none() && !details.is_undated() {
+    for BasketLine { id, hold, kind, .. } in &basket.lines {
+        if hold.exchange.is_none() && kind.is_admission() {
             reprice(page_context, *id, hold, Choices::of(hold)).await?;
         }
     }

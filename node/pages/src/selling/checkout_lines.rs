@@ -108,31 +108,29 @@ impl LineView {
     ) -> Result<Self, Problem> {
         let texts = page_context.texts();
         let mut tickets = Vec::new();
-        for BasketLine { hold, details, .. } in set.iter().copied() {
+        for BasketLine { hold, details, kind, .. } in set.iter().copied() {
             let mut row = TicketRow {
                 place: describe_performance(texts, details, page_context.app.now_ms()),
                 ..TicketRow::default()
             };
-            if details.is_undated() {
-                row.place = format!("{} × {}", hold.places.len(), row.place);
-            } else {
+            if kind.is_admission() {
                 let hall = page_context.app.selling.seat_map(&details.performance)?;
                 let seats: Vec<_> =
                     hold.places.iter().map(|seat| format_seat(texts, &hall, seat.place)).collect();
                 row.kind = seats.join(" · ");
+            } else {
+                row.place = format!("{} × {}", hold.places.len(), row.place);
             }
             let discounts = hold_lines(hold).iter().map(|priced| priced.discount);
             let price: i64 = hold.places.iter().map(|seat| seat.price).chain(discounts).sum();
             row.price = texts.money(price, details.performance.sale.currency);
             tickets.push(row);
         }
-        // A package's ticket lines carry its name.
-        let package = hold_lines(&line.hold).first().filter(|_ticket| line.hold.is_package());
         Ok(Self {
             hold: line.id,
             prefix: line.prefix.clone(),
             holds: format_holds(&set.iter().map(|line| line.id).collect::<Vec<_>>()),
-            title: package.map_or(&line.details.event.facts.title, |ticket| &ticket.name).clone(),
+            title: line.package_name().unwrap_or(&line.details.event.facts.title).to_owned(),
             when: None,
             venue: format_venue(&line.details),
             quantities: Vec::new(),

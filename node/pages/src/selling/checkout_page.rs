@@ -17,13 +17,14 @@ use marquee_texts::{FormattedTime, Language, Texts};
 use serde_json::{Value, json};
 
 use super::bank_transfer::BankTransferChoice;
-use super::basket::{Basket, BasketLine, format_holds};
+use super::basket::{Basket, BasketLine, format_holds, has_date};
 use super::basket_cookie::{BasketCookie, BasketLink, basket_links};
 use super::checkout_cards::{CardsView, cards_cookie};
 use super::checkout_choices::can_change;
 use super::checkout_codes::CodeView;
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
 use super::checkout_lines::{DonationView, LineView, hold_lines};
+use super::checkout_repeats::RepeatedChoice;
 use super::exchange_review::ExchangeReview;
 use super::order_summary::OrderSummary;
 use super::purchase_dates::{describe_performance, merge_terms};
@@ -53,7 +54,7 @@ struct CheckoutPage {
     /// The holds as JSON, which a script shares with the browser's other tabs.
     notes: String,
     has_seats: bool,
-    is_card_sale: bool,
+    has_only_cards: bool,
     order_button: String,
     /// Set for an exchange, which takes no buyer details and no choices.
     exchange: Option<ExchangeReview>,
@@ -64,6 +65,7 @@ struct CheckoutPage {
     code: CodeView,
     cards: CardsView,
     lost: Vec<LostLine>,
+    repeats: Vec<RepeatedChoice>,
     other_baskets: Vec<BasketLink>,
     /// Leads to more performances that this basket can take.
     more_href: Option<String>,
@@ -103,7 +105,7 @@ struct CheckoutPage {
 
 impl CheckoutPage {
     fn text_key(&self, key: &'static str) -> &'static str {
-        wording(key, self.is_card_sale)
+        wording(key, self.has_only_cards)
     }
 
     /// Returns whether there is anything to choose besides a code.
@@ -138,7 +140,7 @@ impl LostLine {
             name: describe_performance(page_context.texts(), details, page_context.app.now_ms()),
             venue: format_venue(details),
             href: format!("{}#again", selection_path(details)),
-            event_href: (!details.is_undated()).then(|| page_context.event_href(&details.event)),
+            event_href: has_date(details).then(|| page_context.event_href(&details.event)),
         }
     }
 }
@@ -187,10 +189,10 @@ pub(super) fn render_expired(
 
 /// Returns the URL path at which buyers choose a performance's tickets, or a card.
 pub(crate) fn selection_path(details: &PerformanceDetails) -> String {
-    if details.is_undated() {
-        card_shop_path(details.performance.venue)
-    } else {
+    if has_date(details) {
         format!("/performances/{}", details.performance.id)
+    } else {
+        card_shop_path(details.performance.venue)
     }
 }
 
@@ -254,7 +256,7 @@ async fn build_page(
         holds: format_holds(&basket.ids()),
         performance: hold.performance,
         notes: basket.lines.iter().map(|line| hold_note(texts, basket, line)).collect::<Value>().to_string(),
-        is_card_sale: basket.lines.iter().all(|line| line.details.is_undated()),
+        has_only_cards: basket.lines.iter().all(|line| !line.kind.is_admission()),
         has_seats: hold.places.iter().any(|held| matches!(held.place, SeatOrArea::Seat(_))),
         order_button: texts.with(
             order_button_key(&details.venue.facts.country, texts.language()),
@@ -268,10 +270,11 @@ async fn build_page(
         donation: DonationView::new(page_context, basket, form, &feedback),
         code: CodeView::new(page_context, basket, form, &feedback),
         lost: lost.map(|(_id, lost)| LostLine::new(page_context, lost)).collect(),
+        repeats: RepeatedChoice::list(page_context, basket, form),
         other_baskets: basket_links(page_context, &basket.others),
         more_href: (selling.has_baskets() && !basket.is_standalone).then_some(program),
         summary: OrderSummary::new(texts, &order_lines, total, currency, &selling.tax_descriptions(details))
-            .with_cards(texts, basket.lines.iter().any(|line| line.details.is_undated())),
+            .with_cards(texts, basket.lines.iter().any(|line| !line.kind.is_admission())),
         expected_total,
         cards,
         is_free: amount_due == 0,
@@ -345,7 +348,7 @@ fn hold_note(texts: Texts, basket: &Basket, line: &BasketLine) -> Value {
         "id": line.id.to_string(),
         "basket": basket.key,
         "performance": performance.id.to_string(),
-        "isCard": line.details.is_undated(),
+        "isCard": !line.kind.is_admission(),
         "title": title_with_formats(texts, &line.details),
         "count": if basket.is_standalone { 0 } else { line.hold.places.len() },
         "seats": seats.collect::<Vec<_>>(),
@@ -377,11 +380,11 @@ fn format_hold_deadline(
 
 /// Formats the cancellation policy shown before purchase.
 fn cancellation_policy_text(texts: Texts, line: &BasketLine, now_ms: u64) -> String {
-    if line.hold.is_package() {
+    if line.kind.is_in_package() {
         return texts.t("season-terms").into_owned();
     }
     let details = &line.details;
-    if details.is_undated() {
+    if !line.kind.is_admission() {
         return texts.t("card-sale-refund-terms").into_owned();
     }
     let performance = &details.performance;

@@ -17,6 +17,7 @@ mod checkout_form;
 mod checkout_lines;
 pub(crate) mod checkout_page;
 mod checkout_quantities;
+mod checkout_repeats;
 mod code_link;
 pub(crate) mod confirmation;
 pub(crate) mod consent;

@@ -56,6 +56,7 @@ cards-use = Einlösen
 cards-remove = Entfernen
 cards-rest = Noch zu zahlen
 cards-left-after = Danach übrig: { $left }
+cards-waived = Der Rest von { $amount } ist zu klein für eine Online-Zahlung. Er ist bereits als Rabatt von der Summe abgezogen.
 cards-repriced = Ein Ticket mit Mehrfachkarte zählt mit dem Wert eines Besuchs, gegebenenfalls mit Aufpreis.
 cards-order-button = Mit Guthaben zahlungspflichtig bestellen
 cards-paid = { $amount } mit Gutschein oder Mehrfachkarte bezahlt

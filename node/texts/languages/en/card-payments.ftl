@@ -56,6 +56,7 @@ cards-use = Redeem
 cards-remove = Remove
 cards-rest = Left to pay
 cards-left-after = Left afterward: { $left }
+cards-waived = The remaining { $amount } is too small for an online payment. It is deducted from the total as a discount.
 cards-repriced = A ticket paid with a pass counts at the value of one visit, plus any surcharge.
 cards-order-button = Order and pay with gift card or pass
 cards-paid = { $amount } paid by gift card or pass

@@ -56,6 +56,7 @@ cards-use = Canjear
 cards-remove = Quitar
 cards-rest = Queda por pagar
 cards-left-after = Después quedará: { $left }
+cards-waived = El resto de { $amount } es demasiado pequeño para un pago en línea. Ya se ha restado del total como descuento.
 cards-repriced = Una entrada pagada con bono cuenta por el valor de una visita, más el posible suplemento.
 cards-order-button = Comprar y pagar con tarjeta regalo o bono
 cards-paid = { $amount } pagados con tarjeta regalo o bono
