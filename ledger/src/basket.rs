@@ -2,11 +2,13 @@
 //!
 //! Each hold becomes an ordinary order. The *first order* has the payment, with its refunds, disputes and receivable. The
 //! others are its *members*: they show the status of that payment, and share its money through the
-//! [purchase](crate::commerce::Purchase), which is stored at checkout.
+//! [purchase](crate::commerce::Purchase), which is stored at checkout. On a till's invoice, each member has
+//! [its own receivable](Order::has_own_invoice) instead.
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
+use crate::apply::legacy::Steps;
 use crate::campaigns::Campaign;
 use crate::cards::CardCredential;
 use crate::command::{PaymentChoice, Secret};
@@ -14,6 +16,7 @@ use crate::commerce::read_other_orders;
 use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::levels;
 use crate::money::{Money, PostingAccount};
 use crate::office::rows::OfficeRows;
 use crate::order::{Buyer, Order, OrderStatus};
@@ -176,7 +179,7 @@ impl BasketHold {
 }
 
 impl Order {
-    /// Returns whether the [first order](Self::purchase_id) of a basket pays for this one.
+    /// Returns whether the order is in a basket, and is not its [first order](Self::purchase_id).
     #[must_use]
     pub fn is_basket_member(&self) -> bool {
         self.purchase_id() != self.id && self.replacement().is_none()
@@ -185,7 +188,12 @@ impl Order {
     /// Returns the order that has the payment of this order's checkout.
     #[must_use]
     pub fn payer_id(&self) -> OrderId {
-        if self.is_basket_member() { self.purchase_id() } else { self.id }
+        self.other_payer().unwrap_or(self.id)
+    }
+
+    /// Returns the first order of the basket if it pays for this one.
+    pub(crate) fn other_payer(&self) -> Option<OrderId> {
+        (self.is_basket_member() && !self.has_own_invoice()).then(|| self.purchase_id())
     }
 
     /// Returns `false` if the order was certainly placed alone, so that looking for its basket needs no read.
@@ -217,13 +225,21 @@ impl Order {
 }
 
 impl Reader<'_> {
-    /// Prices holds as ordering them together does, with one order fee. The basket costs the sum of their totals.
+    /// Prices a basket by the rules of feature level 20.
+    ///
+    /// # Errors
+    /// See [`price_basket_at_level`](Self::price_basket_at_level).
+    pub fn price_basket(&self, holds: &mut [Hold]) -> Result<(), FatalError> {
+        self.price_basket_at_level(levels::BASKETS, holds)
+    }
+
+    /// Prices holds as ordering them together does at this feature level. The basket costs the sum of their totals.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record, or if a hold's performance does not exist.
-    pub fn price_basket(&self, holds: &mut [Hold]) -> Result<(), FatalError> {
+    pub fn price_basket_at_level(&self, level: Level, holds: &mut [Hold]) -> Result<(), FatalError> {
         let terms = self.terms_of_holds(holds)?;
-        price_holds(self.open_office_table()?, holds, &terms)
+        price_holds(self.open_office_table()?, holds, &terms, Steps::at(level))
     }
 
     pub(crate) fn terms_of_holds(&self, holds: &[Hold]) -> Result<Vec<Terms>, FatalError> {
@@ -252,11 +268,12 @@ impl Reader<'_> {
     }
 }
 
-/// See [`Reader::price_basket`]. `terms` has those of each hold's performance.
+/// See [`Reader::price_basket_at_level`]. `terms` has those of each hold's performance.
 pub(crate) fn price_holds(
     rows: Option<&impl OfficeRows>,
     holds: &mut [Hold],
     terms: &[Terms],
+    steps: Steps,
 ) -> Result<(), FatalError> {
     let mut parts = Vec::with_capacity(holds.len());
     for (hold, terms) in holds.iter_mut().zip(terms) {
@@ -264,5 +281,5 @@ pub(crate) fn price_holds(
             parts.push(FeePart { performance: hold.performance, terms, seats: &hold.places, pricing });
         }
     }
-    share_order_fee(rows, SaleKind::Online, &mut parts)
+    share_order_fee(rows, SaleKind::Online, &mut parts, steps)
 }

@@ -33,7 +33,7 @@ pub(super) enum PaymentSource {
 impl LedgerEntry<'_> {
     pub(super) fn reverse_payment(&mut self, reversal: &PaymentReversal) -> ExtendedCommandResult {
         let mut order = self.payer_of(self.load_order(reversal.order)?)?;
-        let max = self.load_purchase(&order)?.reversible_payment(&order);
+        let max = self.load_purchase(&order)?.reversible_payment(&order, self.steps);
         let amount = reversal.amount.unwrap_or(max);
         if !(1..=max).contains(&amount) {
             return Ok(Err(ExtendedRefusal::InvalidReversal(max)));

@@ -71,7 +71,7 @@ impl LedgerEntry<'_> {
         // The stored holds keep their own order fees, because the buyer can order them separately after a decline.
         let mut priced: Vec<Hold> =
             holds.iter().map(|(_id, hold)| Hold { secret: listed[0].1, ..hold.clone() }).collect();
-        price_holds(Some(&*self.tables.offices), &mut priced, &terms)?;
+        price_holds(Some(&*self.tables.offices), &mut priced, &terms, self.steps)?;
         let shown_total: i64 = priced.iter().map(Hold::total).sum();
         let split = self.split_checkout(request, &mut priced, &terms)?;
         let total = Money { amount: priced.iter().map(Hold::total).sum(), currency: terms[0].currency };
@@ -156,7 +156,8 @@ impl LedgerEntry<'_> {
             order.purchase_part().first_order = first_order;
         }
         let accounts = orders.iter().map(OrderAccount::unsold).collect();
-        let purchase = Purchase::new(self.seller_of(&orders[0])?, accounts, payments);
+        let mut purchase = Purchase::new(self.seller_of(&orders[0])?, accounts, payments);
+        self.steps.mark_shared_fees(self, &mut purchase, orders)?;
         self.tables.offices.put_record(orders[0].performance.office().0, first_order.0, &purchase)
     }
 
@@ -172,7 +173,7 @@ impl LedgerEntry<'_> {
 
     /// Returns the order whose checkout pays for `order`.
     pub(super) fn payer_of(&self, order: Order) -> Result<Order, FatalError> {
-        if order.is_basket_member() { self.load_linked_order(order.purchase_id()) } else { Ok(order) }
+        order.other_payer().map_or(Ok(order), |payer| self.load_linked_order(payer))
     }
 
     /// Moves the expiry of every hold that awaits the payment of `first`.

@@ -363,9 +363,10 @@ impl LedgerEntry<'_> {
         Ok(payment)
     }
 
-    /// Returns the amount that the order's documents ask for. Those of a basket add up to the receivable of its first order.
+    /// Returns the amount that the order's documents ask for. If a basket has one debt, its documents add up to that.
     fn open_share(&self, order: &Order) -> Result<i64, FatalError> {
-        let purchase = if order.is_in_basket() { read_purchase(&*self.tables.offices, order)? } else { None };
+        let is_shared = order.is_in_basket() && !order.has_own_invoice();
+        let purchase = if is_shared { read_purchase(&*self.tables.offices, order)? } else { None };
         let Some(purchase) = purchase else { return Ok(order.open_amount()) };
         let mut open = purchase.accounts[0].receivable;
         for account in &purchase.accounts {

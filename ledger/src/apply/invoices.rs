@@ -114,6 +114,7 @@ impl LedgerEntry<'_> {
             paid_at,
             due_utc_offset_s,
             card_part,
+            payer: self.steps.other_payer(order),
             ..details
         })
     }
@@ -299,7 +300,7 @@ const fn may_be_paid(order: &Order) -> bool {
 }
 
 fn paid_at_ms(order: &Order) -> Option<u64> {
-    if order.is_basket_member()
+    if (order.is_basket_member() || (order.is_paid_by_excess() && order.invoice_payments() == 0))
         && let PaymentStatus::Captured { at_ms } = order.payment
     {
         return Some(at_ms);

@@ -61,6 +61,7 @@ mod answers;
 mod attendance_confirmations;
 mod bank_payments;
 mod bank_transfers;
+mod basket_fees;
 mod baskets;
 mod buyer_changes;
 mod campaigns;

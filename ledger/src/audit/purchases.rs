@@ -36,8 +36,10 @@ pub(super) fn find_violations(
     let others_have = |state| others.iter().any(|other| other.has_gateway_state(state));
     let disputes = (others_have(GatewayRefundState::Disputed), others_have(GatewayRefundState::DisputeLost));
     let follows_payment = !order.is_basket_member()
-        || find(order.purchase_id())
-            .is_some_and(|first| first.was_booked() == order.was_booked() && first.payment == order.payment);
+        || find(order.purchase_id()).is_some_and(|first| {
+            first.was_booked() == order.was_booked()
+                && (order.has_own_invoice() || first.payment == order.payment)
+        });
     let checks = [
         (follows_payment, "it was not paid and booked together with its basket"),
         (is_listed, "the order that it replaces does not list it"),

@@ -11,6 +11,8 @@
 mod deadlines;
 mod payments;
 
+use std::collections::BTreeSet;
+
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -18,12 +20,15 @@ pub use self::deadlines::TransferDeadlines;
 pub(crate) use self::payments::PaymentEvents;
 pub use self::payments::{BankPayment, PaymentEvent, PaymentEventKind};
 use crate::documents::BankDetails;
+use crate::error::FatalError;
 use crate::history::OrderAction;
 use crate::hold::CustomerKey;
-use crate::ids::{AccountId, PerformanceId};
+use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::money::Money;
+use crate::office::rows::OfficeRows;
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus, PaymentStatus};
 use crate::pricing::PayLater;
+use crate::read::Reader;
 use crate::refusal::Refusal;
 
 /// Maximum number of one [person](crate::person)'s orders that may await a transfer at one venue.
@@ -202,5 +207,23 @@ impl Order {
     /// Records why the transfer is no longer expected.
     pub(crate) fn decline_transfer(&mut self, code: &str) {
         self.payment = PaymentStatus::Declined { code: code.to_owned(), message: String::new() };
+    }
+}
+
+impl Reader<'_> {
+    /// Counts the baskets that await a transfer for both `performance` and another one. Canceling it ends them.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn count_unpaid_baskets(&self, performance: PerformanceId) -> Result<usize, FatalError> {
+        let open = self.with_office_table(|rows| rows.all::<OpenTransfer>(performance.office().0))?;
+        let mut baskets = BTreeSet::new();
+        for (id, _row) in open.iter().filter(|(_id, row)| row.performance == performance) {
+            let order = self.linked_order(OrderId(*id))?;
+            if self.checkout_orders(&order)?.iter().any(|other| other.performance != performance) {
+                baskets.insert(order.purchase_id());
+            }
+        }
+        Ok(baskets.len())
     }
 }

@@ -60,6 +60,7 @@ impl OrderAccount {
             charged_back: None,
             inherited: 0,
             withheld: 0,
+            is_shared: false,
         };
         let mut lines = Vec::with_capacity(order.lines().len());
         for ordered in order.lines() {

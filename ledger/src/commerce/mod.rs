@@ -8,6 +8,8 @@ mod amount;
 mod conversion;
 mod import;
 mod imported_tax;
+mod invoices;
+mod owed_refunds;
 mod payments;
 mod plan;
 mod purchase;
@@ -21,6 +23,7 @@ mod view;
 
 pub use self::amount::Amount;
 pub(crate) use self::amount::spread;
+pub use self::owed_refunds::{OwedRefund, owed_refunds};
 pub(crate) use self::payments::read_amount_due;
 pub use self::plan::{ChangeContext, Plan, PlannedRefund, PurchaseChange, plan};
 pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};

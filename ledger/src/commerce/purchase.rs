@@ -30,6 +30,11 @@ pub struct Purchase {
     #[stored(since = 20)]
     #[serde(default)]
     pub card_refunds: Vec<CardRefund>,
+    /// Whether an order fee that is not [shared](Line::is_shared) belongs only to the tickets of its order and to their
+    /// replacements. This is so in baskets from feature level 21 on.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub has_separate_fees: bool,
 }
 
 /// The sums of one order's charges, and what the buyer has not paid of them. No amount is negative.
@@ -100,6 +105,10 @@ pub struct Line {
     #[stored(since = 15)]
     #[serde(default)]
     pub withheld: i64,
+    /// Whether the line is the fixed order fee of a basket with [separate fees](Purchase::has_separate_fees).
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub is_shared: bool,
 }
 
 /// The money that moved through one tender for one checkout. A split payment at a till is two payments.
@@ -122,7 +131,14 @@ pub struct Payment {
 
 impl Purchase {
     pub(crate) const fn new(seller: Seller, accounts: Vec<OrderAccount>, payments: Vec<Payment>) -> Self {
-        Self { seller, accounts, payments, card_payments: Vec::new(), card_refunds: Vec::new() }
+        Self {
+            seller,
+            accounts,
+            payments,
+            card_payments: Vec::new(),
+            card_refunds: Vec::new(),
+            has_separate_fees: false,
+        }
     }
 
     /// Returns the account of one of the purchase's orders.

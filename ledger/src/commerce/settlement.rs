@@ -4,6 +4,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::PurchaseState;
+use crate::apply::legacy::Steps;
 use crate::debts::Debt;
 use crate::history::{Actor, OrderAction};
 use crate::ids::{AccountId, OrderId, TillId};
@@ -70,15 +71,15 @@ impl TillSettlement {
 impl PurchaseState {
     /// Returns the bank payments that staff recorded for an invoice or transfer, except money that has since been paid
     /// out or has paid for an exchange.
-    pub(crate) fn reversible_payment(&self, order: &Order) -> i64 {
-        let Some(account) = self.purchase.account(order.id).filter(|_account| order.is_on_invoice()) else {
+    pub(crate) fn reversible_payment(&self, order: &Order, steps: Steps) -> i64 {
+        if self.purchase.account(order.id).is_none() || !order.is_on_invoice() {
             return 0;
-        };
+        }
         let recorded = order.remarks().filter_map(|(_at_ms, remark)| {
             let OrderAction::InvoicePaid(amount) = remark.deed else { return None };
             (!matches!(remark.actor, Some(Actor::Clerk { .. }))).then_some(amount)
         });
-        let paid = (account.open().gross() - account.receivable - account.bad_debt).max(0);
+        let paid = steps.covered_by_payments(self, order);
         recorded.sum::<i64>().min(order.owed() + paid.min(self.funds(order))).max(0)
     }
 }

@@ -200,7 +200,7 @@ impl<'o> PurchaseView<'o> {
     #[must_use]
     pub fn reversible_payment(&self) -> i64 {
         let state = self.state().filter(|_state| self.allows_corrections());
-        state.map_or(0, |state| state.reversible_payment(self.order))
+        state.map_or(0, |state| state.reversible_payment(self.order, Steps::at(self.level)))
     }
 
     /// Returns the most that a [`TillSettlement`](super::TillSettlement) can take for an invoice or bank transfer.

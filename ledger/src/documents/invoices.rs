@@ -99,6 +99,10 @@ pub struct DocumentDetails {
     #[stored(since = 20)]
     #[serde(default)]
     pub card_part: Option<(i64, i64)>,
+    /// The first order of the basket, if it has the debt. Its booking number is then the payment reference.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub payer: Option<OrderId>,
 }
 
 impl InvoiceRequest {

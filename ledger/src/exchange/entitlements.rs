@@ -109,8 +109,8 @@ impl Entitlements {
         let replaced: i64 = tickets.iter().map(|ticket| ticket.lines[0].amount()).sum();
         Ok(Self {
             tickets,
-            order_fees: sum_sold(state, Item::OrderFee, |line| line.list_price),
-            other_tickets: sum_sold(state, Item::Ticket, OrderLine::amount) - replaced,
+            order_fees: sum_sold(state, order, Item::OrderFee, |line| line.list_price),
+            other_tickets: sum_sold(state, order, Item::Ticket, OrderLine::amount) - replaced,
             extras,
             ended_add_ons,
             price: reversed.iter().map(|id| state.line(*id).price.gross()).sum(),
@@ -214,11 +214,15 @@ impl Order {
     }
 }
 
-/// Sums `amount` over the purchase's sold lines of one kind.
-fn sum_sold(state: &PurchaseState, item: Item, amount: fn(&OrderLine) -> i64) -> i64 {
+/// Sums the sold lines of `item` that count toward the order fees of `exchanged`.
+fn sum_sold(state: &PurchaseState, exchanged: &Order, item: Item, amount: fn(&OrderLine) -> i64) -> i64 {
     let of_order = |(order, account): (&Order, &OrderAccount)| -> i64 {
-        let sold =
-            account.lines.iter().enumerate().filter(|(_index, line)| line.is_sold && line.item == item);
+        let counts = |line: &Line| line.is_shared || state.share_fees(exchanged, order);
+        let sold = account
+            .lines
+            .iter()
+            .enumerate()
+            .filter(|(_index, line)| line.is_sold && line.item == item && counts(line));
         sold.map(|(index, line)| amount(&open_line(order.lines().get(index), line))).sum()
     };
     state.orders.iter().zip(&state.purchase.accounts).map(of_order).sum()

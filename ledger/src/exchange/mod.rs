@@ -132,7 +132,7 @@ impl Order {
     /// rest. Once a [basket](crate::basket) is sold, the payment of its first order also covers its members.
     #[must_use]
     pub fn amount_due(&self) -> i64 {
-        if self.is_basket_member() {
+        if self.other_payer().is_some() {
             return 0;
         }
         self.total + self.paid_for_members() - self.replacement().map_or(0, |replacement| replacement.credit)

@@ -59,7 +59,7 @@ impl PricedReturn {
         // A receipt has one tender, so the credit would leave the drawer too.
         if credited > 0
             && back.lines.amount > credited
-            && state.orders.iter().any(Order::has_reversed_payment)
+            && (state.has_separate_invoices() || state.orders.iter().any(Order::has_reversed_payment))
         {
             let words = "cancel these tickets in the back office, because they lower an unpaid invoice and also need a payout";
             return Err(Refusal::Invalid(words.to_owned()));

@@ -15,7 +15,7 @@ mod sale;
 
 pub use command::{PackageAction, PackageCommand, PackageHoldRequest, PackageRefusal};
 use marquee_schema::Stored;
-pub(crate) use pricing::{PackageDate, PricedSet};
+pub(crate) use pricing::{PackageDate, PricedSet, SetSeat};
 pub use queries::{OfferPrice, PackageOffer};
 pub(crate) use renewal::{KeptSeats, RenewalPhase};
 pub use renewal::{Renewal, RenewalStatus, RenewalTerms, Subscriber};
@@ -110,7 +110,8 @@ pub struct Package {
     pub currency: Currency,
     /// The seller's input.
     pub definition: PackageDefinition,
-    /// The parts of each price: one per performance of a series, or `min_events` for a choice.
+    /// The parts of each price: one per performance of a series, or `min_events` equal ones for a choice. A sale divides
+    /// the sum of a choice's parts by the single prices of the chosen performances.
     pub shares: Vec<Vec<i64>>,
     /// Whether the seller has asked for the renewal e-mails to be sent.
     pub invites: bool,

@@ -3,6 +3,7 @@
 use super::{
     MAX_SERIES_DATES, Package, PackageDefinition, PackageKind, PackagePrice, PackageRefusal, count_distinct,
 };
+use crate::apply::legacy::Steps;
 use crate::basket::{BasketRefusal, MAX_TICKETS};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::extended::ExtendedRefusal;
@@ -27,6 +28,15 @@ pub(crate) struct PackageDate {
 pub(crate) struct PricedSet {
     pub(crate) dates: Vec<(PerformanceId, PricedSale)>,
     pub(crate) shares: Vec<Vec<i64>>,
+}
+
+/// A seat of a set before it is priced.
+pub(crate) struct SetSeat {
+    /// The seat at its single price.
+    single: PricedSeat,
+    /// See [`Package::price_index`].
+    price_index: usize,
+    share: i64,
 }
 
 impl PackageDate {
@@ -66,8 +76,8 @@ impl PackageDate {
 }
 
 impl PackageDefinition {
-    /// Splits each price: that of a series in proportion to the single prices, and that of a choice evenly. `dates`
-    /// are the definition's performances.
+    /// Splits each price: that of a series in proportion to the single prices, and that of a choice evenly, until a sale
+    /// [weighs](Package::weigh_choice) it. `dates` are the definition's performances.
     pub(crate) fn derive_shares(&self, dates: &[PackageDate]) -> Result<Vec<Vec<i64>>, PackageRefusal> {
         if dates.len() != self.performances.len()
             || dates.iter().any(|date| date.terms.is_undated())
@@ -107,6 +117,7 @@ impl Package {
         chosen: &[(PerformanceId, Vec<PricedSeat>)],
         kind: SaleKind,
         now_ms: u64,
+        steps: Steps,
     ) -> Result<PricedSet, ExtendedRefusal> {
         let mut dates = Vec::new();
         for (performance, seats) in chosen {
@@ -126,14 +137,7 @@ impl Package {
             return Err(ExtendedRefusal::Basket(BasketRefusal::TooManyTickets));
         }
         let basket = Basket { at_ms: now_ms, kind, ..Basket::default() };
-        let mut set = PricedSet::default();
-        for (position, (date, seats)) in dates.iter().enumerate() {
-            let (sale, shares) =
-                self.price_date(date, position, seats, &basket).map_err(ExtendedRefusal::Base)?;
-            set.dates.push((date.performance, sale));
-            set.shares.push(shares);
-        }
-        Ok(set)
+        self.price_dates(&dates, &basket, steps).map_err(ExtendedRefusal::Base)
     }
 
     pub(crate) fn find_date<'d>(
@@ -157,30 +161,80 @@ impl Package {
             .position(|price| price.category == *category && price.ticket_type == *ticket_type)
     }
 
-    /// Prices the performance at `position` of a set, and also returns the seats' shares. Each seat comes with its
-    /// [price index](Self::price_index).
-    pub(super) fn price_date(
+    /// Prices the performances of a complete set. Each seat comes with its [price index](Self::price_index).
+    pub(super) fn price_dates(
+        &self,
+        dates: &[(&PackageDate, Vec<(SeatOrArea, usize)>)],
+        basket: &Basket<'_>,
+        steps: Steps,
+    ) -> Result<PricedSet, Refusal> {
+        let mut all_seats = Vec::with_capacity(dates.len());
+        for (position, (date, seats)) in dates.iter().enumerate() {
+            all_seats.push(self.set_seats(date, position, seats)?);
+        }
+        steps.weigh_choice(self, &mut all_seats);
+        let mut set = PricedSet::default();
+        for ((date, _chosen), seats) in dates.iter().zip(all_seats) {
+            let (mut places, shares): (Vec<_>, Vec<_>) =
+                seats.iter().map(|seat| (seat.single, seat.share)).unzip();
+            let pricing =
+                date.terms.price_list().price_shares(&self.definition.name, &mut places, &shares, basket)?;
+            set.dates.push((date.performance, PricedSale { places, pricing: Some(Box::new(pricing)) }));
+            set.shares.push(shares);
+        }
+        Ok(set)
+    }
+
+    /// Divides each person's price of a chosen set among their tickets, in proportion to the single prices. All `dates`
+    /// have the same ticket types.
+    pub(crate) fn weigh_choice(&self, dates: &mut [Vec<SetSeat>]) {
+        if self.is_series() {
+            return;
+        }
+        let mut people: Vec<Vec<&mut SetSeat>> = Vec::new();
+        for seats in dates {
+            let mut seats: Vec<&mut SetSeat> = seats.iter_mut().collect();
+            seats.sort_by_key(|seat| {
+                (&self.definition.prices[seat.price_index].ticket_type, seat.single.price)
+            });
+            people.resize_with(seats.len(), Vec::new);
+            for (tickets, seat) in people.iter_mut().zip(seats) {
+                tickets.push(seat);
+            }
+        }
+        for tickets in people {
+            let price = tickets.iter().map(|ticket| ticket.share).sum();
+            let singles: Vec<i64> = tickets.iter().map(|ticket| ticket.single.price).collect();
+            for (ticket, share) in
+                tickets.into_iter().zip(split_price(price, &singles, self.currency.price_step()))
+            {
+                ticket.share = share;
+            }
+        }
+    }
+
+    /// Returns the seats of the performance at `position` of a set, with the package's stored shares.
+    fn set_seats(
         &self,
         date: &PackageDate,
         position: usize,
         seats: &[(SeatOrArea, usize)],
-        basket: &Basket<'_>,
-    ) -> Result<(PricedSale, Vec<i64>), Refusal> {
+    ) -> Result<Vec<SetSeat>, Refusal> {
         let definition = &self.definition;
         let part = match definition.kind {
             PackageKind::Series => definition.performances.iter().position(|id| *id == date.performance),
             PackageKind::Choice { min_events } => position.checked_rem(usize::from(min_events)),
         };
         let part = part.filter(|_part| date.terms.currency == self.currency).ok_or(Refusal::UnknownPrice)?;
-        let mut places = Vec::new();
-        let mut shares = Vec::new();
-        for &(place, price) in seats {
-            let single = date.single_ticket(&definition.prices[price]).ok_or(Refusal::UnknownPrice)?;
-            places.push(PricedSeat { place, ..single });
-            shares.push(self.shares[price][part]);
-        }
-        let pricing = date.terms.price_list().price_shares(&definition.name, &mut places, &shares, basket)?;
-        Ok((PricedSale { places, pricing: Some(Box::new(pricing)) }, shares))
+        let with_share = |&(place, price_index): &(SeatOrArea, usize)| {
+            let single = date.single_ticket(&definition.prices[price_index])?;
+            Some(SetSeat {
+                single: PricedSeat { place, ..single },
+                price_index,
+                share: self.shares[price_index][part],
+            })
+        };
+        seats.iter().map(with_share).collect::<Option<_>>().ok_or(Refusal::UnknownPrice)
     }
 
     fn check_complete(

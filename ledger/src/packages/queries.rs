@@ -3,13 +3,15 @@
 use std::collections::BTreeSet;
 use std::collections::btree_map::{BTreeMap, Entry};
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{Package, PackageDate, PackageHold, PackageKind, Renewal, SeriesTicket};
+use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
+use crate::levels;
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::Order;
 use crate::pricing::{Basket, SaleKind};
@@ -55,11 +57,21 @@ impl Reader<'_> {
         Ok(rows.into_iter().map(|(_id, package)| package).collect())
     }
 
-    /// Returns the remaining performances and current prices of a package.
+    /// Returns a package's offer by the rules of feature level 20.
     pub fn package_offer(&self, package: Package, now_ms: u64) -> Result<PackageOffer, FatalError> {
+        self.package_offer_at_level(levels::PACKAGES, package, now_ms)
+    }
+
+    /// Returns the remaining performances of a package, and its current prices at this feature level.
+    pub fn package_offer_at_level(
+        &self,
+        level: Level,
+        package: Package,
+        now_ms: u64,
+    ) -> Result<PackageOffer, FatalError> {
         let dates = self.remaining_dates(&package, now_ms)?;
         let prices = (0..package.shares.len())
-            .filter_map(|index| offer_price(&package, &dates, index, now_ms))
+            .filter_map(|index| offer_price(&package, &dates, index, now_ms, Steps::at(level)))
             .collect();
         Ok(PackageOffer { package, dates: dates.iter().map(|date| date.performance).collect(), prices })
     }
@@ -164,7 +176,13 @@ impl Reader<'_> {
     }
 }
 
-fn offer_price(package: &Package, dates: &[PackageDate], index: usize, now_ms: u64) -> Option<OfferPrice> {
+fn offer_price(
+    package: &Package,
+    dates: &[PackageDate],
+    index: usize,
+    now_ms: u64,
+    steps: Steps,
+) -> Option<OfferPrice> {
     let price = &package.definition.prices[index];
     let mut sold: Vec<(&PackageDate, PricedSeat)> =
         dates.iter().filter_map(|date| Some((date, date.single_ticket(price)?))).collect();
@@ -175,17 +193,16 @@ fn offer_price(package: &Package, dates: &[PackageDate], index: usize, now_ms: u
         sold.retain(|(date, _single)| events.insert(date.terms.event));
         needed = min_events.into();
     }
-    let mut offer = OfferPrice {
+    let sold = sold.get(..needed)?;
+    let seats: Vec<_> = sold.iter().map(|(date, single)| (*date, vec![(single.place, index)])).collect();
+    let set = package.price_dates(&seats, &Basket::default(), steps).ok()?;
+    let singles = sold
+        .iter()
+        .map(|(date, single)| date.terms.price_list().ticket_price(single.price, now_ms, SaleKind::Online));
+    Some(OfferPrice {
         category: price.category.clone(),
         ticket_type: price.ticket_type.clone(),
-        amount: 0,
-        singles: 0,
-    };
-    for (position, (date, single)) in sold.get(..needed)?.iter().enumerate() {
-        let (sale, _shares) =
-            package.price_date(date, position, &[(single.place, index)], &Basket::default()).ok()?;
-        offer.amount += sale.places[0].price;
-        offer.singles += date.terms.price_list().ticket_price(single.price, now_ms, SaleKind::Online);
-    }
-    Some(offer)
+        amount: set.dates.iter().map(|(_performance, sale)| sale.places[0].price).sum(),
+        singles: singles.sum(),
+    })
 }

@@ -335,7 +335,7 @@ impl<'r> PriceList<'r> {
         (amount > 0).then(|| self.taxed_fee_line(kind, fee, self.with_tax(amount, fee.tax_rate)))
     }
 
-    fn taxed_fee_line(&self, kind: LineKind, fee: &Fee, amount: i64) -> OrderLine {
+    pub(super) fn taxed_fee_line(&self, kind: LineKind, fee: &Fee, amount: i64) -> OrderLine {
         OrderLine {
             refund: fee.refund,
             ..split_line(kind, &fee.name, amount, amount, self.rate(fee.tax_rate))

@@ -40,4 +40,4 @@ pub use rules::{
     AddOn, Donation, Fee, FeeScope, GroupDiscount, LineRefund, MAX_RULES, MAX_TEXT_CHARS, PayLater, Question,
     Reduction, SalesRules, Tax, TaxRounding, Tier, TierEnd,
 };
-pub(crate) use shared_fee::{FeePart, share_order_fee};
+pub(crate) use shared_fee::{FeePart, FeeSplit, highest_fixed_fees, share_order_fee};

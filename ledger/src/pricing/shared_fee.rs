@@ -1,6 +1,7 @@
-//! The one order fee of a [basket](crate::basket).
+//! The order fees of a [basket](crate::basket). Each performance has its own percentage, and one has the fixed part.
 
 use super::{CodeDiscount, FeeScope, LineKind, OrderLine, Pricing, SaleKind};
+use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
@@ -16,41 +17,99 @@ pub(crate) struct FeePart<'p> {
     pub(crate) pricing: &'p mut Pricing,
 }
 
-/// Computes the order fees of each part that has any on the tickets of all parts, and keeps only the highest. They
-/// stay with their own part, and so with its tax rule.
+/// The inputs of a basket's order fees.
+pub(crate) struct FeeSplit {
+    kind: SaleKind,
+    /// The price of each part's tickets that pay fees.
+    bases: Vec<i64>,
+}
+
+/// Replaces the order fees that the parts have by themselves with those of a basket. A fee stays with the part that
+/// defines it, and so with its tax rule.
 pub(crate) fn share_order_fee(
     rows: Option<&impl OfficeRows>,
     kind: SaleKind,
     parts: &mut [FeePart<'_>],
+    steps: Steps,
 ) -> Result<(), FatalError> {
     if parts.len() < 2 || !parts.iter().any(FeePart::has_order_fee) {
         return Ok(());
     }
-    let base = parts.iter().map(|part| part.fee_base(rows)).sum::<Result<i64, FatalError>>()?;
-    let sum = |lines: &[OrderLine]| lines.iter().map(OrderLine::amount).sum::<i64>();
-    let mut highest: Vec<OrderLine> = Vec::new();
-    let mut owner = 0;
-    for (index, part) in parts.iter().enumerate().filter(|(_index, part)| part.has_order_fee()) {
-        let prices = part.terms.price_list();
-        let fees = prices.fees(FeeScope::Order, kind);
-        let lines: Vec<OrderLine> =
-            fees.filter_map(|fee| prices.fee_line(LineKind::OrderFee, fee, base)).collect();
-        if sum(&lines) > sum(&highest) {
-            highest = lines;
-            owner = index;
-        }
-    }
-    for (index, part) in parts.iter_mut().enumerate() {
+    let bases = parts.iter().map(|part| part.fee_base(rows)).collect::<Result<_, FatalError>>()?;
+    let fees = steps.order_fees(&FeeSplit { kind, bases }, parts);
+    for (part, fees) in parts.iter_mut().zip(fees) {
         let lines = &mut part.pricing.lines;
         lines.retain(|line| line.kind != LineKind::OrderFee);
-        if index == owner {
-            let donation = lines.pop_if(|line| line.kind == LineKind::Donation);
-            lines.append(&mut highest);
-            lines.extend(donation);
-        }
+        let donation = lines.pop_if(|line| line.kind == LineKind::Donation);
+        lines.extend(fees);
+        lines.extend(donation);
         part.terms.price_list().round_tax(lines);
     }
     Ok(())
+}
+
+/// Returns the fixed parts of the order fees that have the highest sum, and the index of the first terms with that sum.
+pub(crate) fn highest_fixed_fees<'t>(
+    candidates: impl Iterator<Item = (usize, &'t Terms)>,
+    kind: SaleKind,
+) -> (usize, Vec<OrderLine>) {
+    highest_fees(candidates, kind, 0)
+}
+
+fn highest_fees<'t>(
+    candidates: impl Iterator<Item = (usize, &'t Terms)>,
+    kind: SaleKind,
+    base: i64,
+) -> (usize, Vec<OrderLine>) {
+    let sum = |lines: &[OrderLine]| lines.iter().map(OrderLine::amount).sum::<i64>();
+    let mut highest = (0, Vec::new());
+    for (index, terms) in candidates {
+        let prices = terms.price_list();
+        let fees = prices.fees(FeeScope::Order, kind);
+        let lines: Vec<OrderLine> =
+            fees.filter_map(|fee| prices.fee_line(LineKind::OrderFee, fee, base)).collect();
+        if sum(&lines) > sum(&highest.1) {
+            highest = (index, lines);
+        }
+    }
+    highest
+}
+
+impl FeeSplit {
+    /// Returns each part's fee lines: the percentages of its own tickets, and after them the fixed parts if it has
+    /// the highest.
+    pub(crate) fn order_fees(&self, parts: &[FeePart<'_>]) -> Vec<Vec<OrderLine>> {
+        let mut lines = vec![Vec::new(); parts.len()];
+        for (index, terms) in charging_terms(parts) {
+            let prices = terms.price_list();
+            for fee in prices.fees(FeeScope::Order, self.kind) {
+                let with_tax = |base| prices.with_tax(prices.fee_amount(fee, base), fee.tax_rate);
+                let amount = with_tax(self.bases[index]) - with_tax(0);
+                lines[index]
+                    .extend((amount > 0).then(|| prices.taxed_fee_line(LineKind::OrderFee, fee, amount)));
+            }
+        }
+        let (owner, fixed) = highest_fixed_fees(charging_terms(parts), self.kind);
+        lines[owner].extend(fixed);
+        lines
+    }
+
+    /// The frozen rule of feature level 20: computes each part's fees on all tickets, and keeps only the highest.
+    pub(crate) fn highest_on_all_tickets(&self, parts: &[FeePart<'_>]) -> Vec<Vec<OrderLine>> {
+        let mut lines = vec![Vec::new(); parts.len()];
+        let (owner, highest) = highest_fees(charging_terms(parts), self.kind, self.bases.iter().sum());
+        lines[owner] = highest;
+        lines
+    }
+}
+
+/// Returns the index and terms of each part that has an order fee by itself.
+fn charging_terms<'p>(parts: &'p [FeePart<'_>]) -> impl Iterator<Item = (usize, &'p Terms)> {
+    parts
+        .iter()
+        .enumerate()
+        .filter(|(_index, part)| part.has_order_fee())
+        .map(|(index, part)| (index, part.terms))
 }
 
 impl FeePart<'_> {

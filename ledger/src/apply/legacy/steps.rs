@@ -12,7 +12,7 @@ use crate::apply::pricing::PriceRequest;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::PricedSeat;
 use crate::commerce::{
-    Draft, LineId, OrderAccount, Purchase, PurchaseState, StatementCommand, TicketIndex, Transaction,
+    Draft, LineId, OrderAccount, Payment, Purchase, PurchaseState, StatementCommand, TicketIndex, Transaction,
 };
 use crate::discarded::DiscardedOrder;
 use crate::documents::{Document, DocumentRequest, OrderDocuments};
@@ -28,7 +28,8 @@ use crate::office::pending_exchange::PendingExchange;
 use crate::office::till::{Receipt, Till};
 use crate::office::till_tax::TaxShares;
 use crate::order::{Order, Refund, RefundId};
-use crate::pricing::{CodeUse, Fee, OrderLine, Pricing, PricingRefusal};
+use crate::packages::{Package, SetSeat};
+use crate::pricing::{CodeUse, Fee, FeePart, FeeSplit, OrderLine, Pricing, PricingRefusal};
 use crate::promo_codes::PromoRefusal;
 use crate::purchase::TillPayment;
 use crate::refusal::Refusal;
@@ -164,6 +165,14 @@ steps! {
             = draft.spread_retained(lines, fee);
         mark_imported(transaction: &mut Transaction, order: &Order) = ();
     }
+    below WHOLE_PURCHASES {
+        basket_payments(first: &Order, members: &[Order], due: i64) -> Vec<Payment> = vec![first.payment_of(due)];
+        covered_by_payments(state: &PurchaseState, order: &Order) -> i64
+            = state.purchase.account(order.id).map_or(0, |account| account.paid().max(0));
+        other_payer(order: &Order) -> Option<OrderId> = None;
+        order_fees(split: &FeeSplit, parts: &[FeePart<'_>]) -> Vec<Vec<OrderLine>> = split.highest_on_all_tickets(parts);
+        weigh_choice(package: &Package, dates: &mut [Vec<SetSeat>]) = ();
+    }
 }
 
 // Steps of the command handlers.
@@ -243,5 +252,8 @@ steps! {
         max_replaced_price(entry: &LedgerEntry<'_>, old: &Order) -> Result<i64, FatalError> = Ok(old.total);
         drop_refunded_add_ons(entry: &LedgerEntry<'_>, stock: &Stock, order: &Order, claim: &mut StockClaim)
             -> Result<(), FatalError> = Ok(());
+    }
+    below WHOLE_PURCHASES {
+        mark_shared_fees(entry: &LedgerEntry<'_>, purchase: &mut Purchase, orders: &[Order]) -> Result<(), FatalError> = Ok(());
     }
 }

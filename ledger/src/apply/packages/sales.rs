@@ -69,7 +69,8 @@ impl LedgerEntry<'_> {
                 self.select_common_seats(&package, renewal.as_ref(), date, others, selection)?,
             ));
         }
-        let PricedSet { dates, shares } = package.price_set(&remaining, &chosen, kind, self.at.now_ms)?;
+        let PricedSet { dates, shares } =
+            package.price_set(&remaining, &chosen, kind, self.at.now_ms, self.steps)?;
         Ok(CheckedPackage { package, dates, renewal, shares })
     }
 

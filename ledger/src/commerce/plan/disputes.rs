@@ -192,7 +192,7 @@ impl Draft<'_> {
         tickets
     }
 
-    /// Returns `payer`, the members of its basket, and the orders that descend from them by exchanges.
+    /// Returns `payer`, the members that it pays for, and the orders that descend from them by exchanges.
     pub(super) fn orders_paid_by(&self, payer: usize) -> Vec<usize> {
         let mut orders = vec![payer];
         orders.extend(self.members_of(payer));

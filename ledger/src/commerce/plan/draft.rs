@@ -12,7 +12,7 @@ use crate::commerce::{
 };
 use crate::history::{Actor, AuditRemark, OrderAction};
 use crate::money::PostingAccount;
-use crate::order::{Order, Posting};
+use crate::order::{Order, PaymentStatus, Posting};
 use crate::quote::RefundQuote;
 
 /// The index of an order, and of one of its lines.
@@ -179,6 +179,7 @@ impl<'c> Draft<'c> {
     pub(super) fn finish(self, cause: TransactionCause) -> Plan {
         let Self { mut state, context, quote, refunds, card_refunds, changes, requeues_refund, effects } =
             self;
+        let has_separate_invoices = state.has_separate_invoices();
         let (at_ms, purchase) = (context.now_ms, &state.purchase);
         let (mut transactions, mut changed) = (Vec::new(), Vec::new());
         for (index, (order, change)) in state.orders.iter_mut().zip(changes).enumerate() {
@@ -212,6 +213,10 @@ impl<'c> Draft<'c> {
                 remark: Some(remark),
             }));
             order.update_invoice_status(at_ms);
+            if has_separate_invoices && order.payment == PaymentStatus::Invoiced && order.is_paid_by_excess()
+            {
+                order.payment = PaymentStatus::Captured { at_ms };
+            }
             transaction.platform_fee = order.withheld_platform_fee() - change.platform_fee_before;
             let has_content = !transaction.charges.is_empty() || transaction.has_amounts();
             changed.extend((has_content || change.is_edited).then_some((index, change.was_blocked)));
@@ -239,11 +244,12 @@ impl<'c> Draft<'c> {
     }
 }
 
-/// Copies the payment status of a basket's first order to its members, and adds those that change to `changed`.
+/// Copies the payment status of a basket's first order to the members that it pays for, and adds those that change
+/// to `changed`.
 fn share_payment_status(orders: &mut [Order], changed: &mut Vec<(usize, bool)>) {
     let Some((first, others)) = orders.split_first_mut() else { return };
     for (index, order) in (1..).zip(others) {
-        if order.is_basket_member() && order.payment != first.payment {
+        if order.other_payer().is_some() && order.payment != first.payment {
             order.payment.clone_from(&first.payment);
             if changed.iter().all(|change| change.0 != index) {
                 changed.push((index, order.is_blocked()));

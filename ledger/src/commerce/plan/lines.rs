@@ -6,6 +6,7 @@ use super::draft::{Draft, LineId};
 use crate::commerce::amount::spread;
 use crate::commerce::{Item, Line, PurchaseState};
 use crate::ids::PerformanceId;
+use crate::order::Order;
 use crate::pricing::{LineRefund, OrderLine};
 
 /// The index of an order, and of one of its tickets.
@@ -52,6 +53,11 @@ impl PurchaseState {
         (old.add_on().is_some() && new.iter().all(|line| line.kind != old.kind)).then_some(old)
     }
 
+    /// Returns whether all order fees of each order also cover the tickets of the other.
+    pub(crate) fn share_fees(&self, first: &Order, second: &Order) -> bool {
+        !self.purchase.has_separate_fees || self.origin(first).id == self.origin(second).id
+    }
+
     fn lines_where(&self, filter: impl Fn(usize, &Line) -> bool) -> Vec<LineId> {
         let accounts = self.purchase.accounts.iter().enumerate();
         let ids =
@@ -72,6 +78,9 @@ impl PurchaseState {
                 && match line.item {
                     Item::Ticket | Item::TicketFee | Item::StoredValue => is_chosen(order, line),
                     Item::AddOn => !has_ticket(self.orders[order].performance),
+                    Item::OrderFee if !line.is_shared => {
+                        !kept.iter().any(|id| self.share_fees(&self.orders[order], &self.orders[id.0]))
+                    }
                     Item::OrderFee | Item::Donation => kept.is_empty(),
                 }
         })
@@ -82,6 +91,16 @@ impl Draft<'_> {
     /// Returns the lines that `filter` accepts, given their order.
     pub(super) fn lines_where(&self, filter: impl Fn(usize, &Line) -> bool) -> Vec<LineId> {
         self.state.lines_where(filter)
+    }
+
+    /// Keeps a fee shared when an exchange moves it. The order `new` lists the fees among `replaced` after its own.
+    pub(super) fn inherit_shared_fees(&mut self, new: usize, replaced: &[LineId]) {
+        let moved = replaced.iter().map(|id| self.line(*id)).filter(|line| line.item == Item::OrderFee);
+        let marks: Vec<bool> = moved.map(|line| line.is_shared).collect();
+        let fees = self.account(new).lines.iter_mut().filter(|line| line.item == Item::OrderFee);
+        for (line, is_shared) in fees.rev().zip(marks.into_iter().rev()) {
+            line.is_shared = is_shared;
+        }
     }
 
     pub(super) fn open_amounts(&self, lines: &[LineId]) -> Vec<i64> {

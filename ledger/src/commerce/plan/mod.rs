@@ -2,8 +2,9 @@
 //!
 //! 1. A reversal returns at most a line's open amount. A reduction lowers that amount.
 //! 2. An exchange is a reversal plus a sale.
-//! 3. Money that is due to the buyer first settles what the buyer has not paid. The rest is refunded from the payments,
-//!    starting with those that paid for the order, and among them with gift cards.
+//! 3. Money that is due to the buyer first settles what the buyer has not paid, except for the separate invoices of other
+//!    orders. The rest is refunded from the payments, starting with those that paid for the order, and among them with
+//!    gift cards.
 //! 4. A chargeback never causes a refund.
 //!
 //! Whether the party may make the change is decided by the [rules](crate::rules).
@@ -42,7 +43,7 @@ pub enum PurchaseChange<'c> {
     /// transfer becomes receivable. Changes nothing if the lines are already sold.
     Sale,
     /// Cancels tickets. Order fees and donations end with the purchase's last ticket, and add-ons with its last ticket
-    /// for their performance.
+    /// for their performance. A [separate fee](super::Purchase::has_separate_fees) ends with its own tickets.
     Cancel {
         /// The tickets.
         tickets: &'c [usize],
@@ -115,7 +116,8 @@ pub enum PurchaseChange<'c> {
         /// Indices of the order's lines.
         lines: &'c [u16],
     },
-    /// Takes back this much of the recorded bank payments. It drops owed refunds first, and the rest becomes receivable.
+    /// Takes back this much of the recorded bank payments. It drops owed refunds first, and the rest becomes receivable
+    /// on the invoices that the payments settled.
     ReversePayment(i64),
     /// Records that a till took a payment for an invoice or bank transfer, or paid out the order's debts.
     SettleAtTill(TillPayment),

@@ -19,28 +19,47 @@ const REPAID_MESSAGE: &str =
 impl Draft<'_> {
     /// Gives `amount` to the buyer of `order`: it settles what they have not paid, and the rest is refunded.
     pub(super) fn credit(&mut self, order: usize, amount: i64, reason: &str) {
-        let rest = self.settle_unpaid(order, amount);
+        let rest = self.settle_own(order, amount);
         self.refund(order, rest, reason);
     }
 
-    /// Settles invoices, chargebacks and bad debts with `amount`, and returns the rest.
-    pub(super) fn settle_unpaid(&mut self, first: usize, mut amount: i64) -> i64 {
-        for order in self.orders_from(first) {
-            let account = self.account(order);
-            let credited = take(&mut amount, &mut account.receivable);
-            let returned = take(&mut amount, &mut account.charged_back);
-            let recovered = amount.min(account.bad_debt);
-            amount -= recovered;
-            self.add_bad_debt(order, -recovered);
-            self.quote.credited += credited;
-            self.quote.already_returned += returned + recovered;
+    /// Like [`settle_unpaid`](Self::settle_unpaid), but another [invoice](Order::has_own_invoice) falls only by what it
+    /// no longer bills, such as a shared fee that ends with the tickets of `first`.
+    pub(super) fn settle_own(&mut self, first: usize, mut amount: i64) -> i64 {
+        let others = self.state.other_invoices(self.order(first));
+        for &other in &others {
+            let ended = amount.min(-self.account(other).paid()).max(0);
+            amount -= ended - self.settle_account(other, ended);
         }
-        amount
+        let own = self.orders_from(first).filter(|order| !others.contains(order));
+        own.fold(amount, |rest, order| self.settle_account(order, rest))
     }
 
-    /// Returns the orders whose payments paid for `order`, newest first.
+    /// Settles invoices, chargebacks and bad debts with `amount`, and returns the rest.
+    pub(super) fn settle_unpaid(&mut self, first: usize, amount: i64) -> i64 {
+        self.orders_from(first).fold(amount, |rest, order| self.settle_account(order, rest))
+    }
+
+    fn settle_account(&mut self, order: usize, mut amount: i64) -> i64 {
+        let account = self.account(order);
+        let credited = take(&mut amount, &mut account.receivable);
+        let returned = take(&mut amount, &mut account.charged_back);
+        let recovered = amount.min(account.bad_debt);
+        self.add_bad_debt(order, -recovered);
+        self.quote.credited += credited;
+        self.quote.already_returned += returned + recovered;
+        amount - recovered
+    }
+
+    /// Returns the orders whose payments paid for `order`, newest first, and then the invoices that were overpaid.
     pub(crate) fn payers_of(&self, order: usize) -> Vec<usize> {
-        (0..=order).rev().filter(|payer| self.orders_paid_by(*payer).contains(&order)).collect()
+        let mut overpaid = self.state.other_invoices(self.order(order));
+        overpaid.retain(|other| self.state.lent_by(self.order(*other)) > 0);
+        (0..=order)
+            .rev()
+            .filter(|payer| self.orders_paid_by(*payer).contains(&order))
+            .chain(overpaid)
+            .collect()
     }
 
     /// Refunds `amount` for `order`, starting with the payments that paid for it.

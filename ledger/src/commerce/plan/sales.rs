@@ -25,6 +25,11 @@ impl Draft<'_> {
         (0..self.account(order).lines.len()).for_each(|line| self.set_sold((order, line), true));
         for member in self.members_of(order) {
             (0..self.account(member).lines.len()).for_each(|line| self.set_sold((member, line), true));
+            let own = self.state.purchase.payments_of(self.order(member)).next().copied();
+            if let Some(invoice) = own.filter(|payment| payment.due > 0) {
+                self.collect(member, invoice)?;
+                continue;
+            }
             let total = self.order(member).total;
             self.changes[member].exchange_credit = total;
             self.changes[order].exchange_credit -= total;
@@ -39,9 +44,11 @@ impl Draft<'_> {
         self.replace(order, &replacement).and(Ok(TransactionCause::Exchange))
     }
 
-    /// Returns the members of the basket if `order` is its first order.
+    /// If `order` is the first order of a basket, returns the members that it pays for. Before the sale, those are all.
     pub(super) fn members_of(&self, order: usize) -> Vec<usize> {
-        (1..self.changes.len()).filter(|other| order == 0 && self.order(*other).is_basket_member()).collect()
+        (1..self.changes.len())
+            .filter(|other| order == 0 && self.order(*other).other_payer().is_some())
+            .collect()
     }
 
     /// Books the amount that is due from one payment of a sale. Money through the bank arrives later.
@@ -70,6 +77,7 @@ impl Draft<'_> {
         let Replacement { credit, fee, .. } = *replacement;
         let surplus = self.open_total(&lines) - credit;
         self.inherit_reductions(old, new, replacement);
+        self.inherit_shared_fees(new, &lines);
         let retained = steps.spread_exchange_fee(self, old, new, &lines, fee.min(surplus));
         self.assign_credit(old, new, &lines, &retained, credit);
         self.move_visits(new, replacement);
@@ -247,7 +255,11 @@ impl Draft<'_> {
         let forfeited = if tickets.is_empty() { self.account(order).forfeited } else { 0 };
         let funds: i64 = self.state.orders.iter().map(|payer| self.state.funds(payer)).sum();
         let open: i64 = lines.iter().map(|id| self.open_money(*id)).sum();
-        let max = (funds + self.gift_card_funds()).min(open + forfeited);
+        let mut max = (funds + self.gift_card_funds()).min(open + forfeited);
+        if self.state.has_separate_invoices() {
+            // The payments of other invoices do not refund a part that was written off.
+            max = max.min(self.account(order).paid() + forfeited);
+        }
         let amount = amount.unwrap_or(max);
         self.check_refund(amount, max)?;
         self.check_refund_count()?;
@@ -292,7 +304,7 @@ impl Draft<'_> {
         let reduction = amount - self.reverse(&ended, &vec![0; ended.len()]);
         self.reduce_lines(&lowered, reduction);
         self.quote.price += reduction;
-        let rest = self.settle_unpaid(order, amount);
+        let rest = self.settle_own(order, amount);
         self.refund_from(&payers, order, rest, self.context.reason);
         // If a write-off or chargeback absorbs it all, the buyer gains nothing, and a restore would not detect the change.
         if self.quote.amount + self.quote.credited == 0 {

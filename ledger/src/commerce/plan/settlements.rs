@@ -1,6 +1,7 @@
 //! Reversing a recorded payment, and settling a balance at a till.
 
 use super::draft::Draft;
+use super::refunds::take;
 use crate::commerce::{Movement, Tender, TransactionCause};
 use crate::history::OrderAction;
 use crate::order::PaymentStatus;
@@ -9,17 +10,25 @@ use crate::refusal::Refusal;
 
 impl Draft<'_> {
     pub(super) fn reverse_payment(&mut self, order: usize, amount: i64) -> Result<(), Refusal> {
-        if !(1..=self.state.reversible_payment(self.order(order))).contains(&amount) {
+        if !(1..=self.state.reversible_payment(self.order(order), self.context.steps)).contains(&amount) {
             return Err(Refusal::AmountMismatch);
         }
         self.move_money(order, Movement::new(Tender::Bank, -amount));
         self.add_remark(order, OrderAction::InvoicePaid(-amount), self.context.reason);
-        let unpaid = self.drop_refunds(order, amount);
-        self.account(order).receivable += unpaid;
-        if unpaid > 0 && self.order(order).was_booked() {
+        let mut unpaid = self.drop_refunds(order, amount);
+        // The payment settled its own invoice first, so that is reopened last.
+        for (other, mut settled) in self.state.settled_by_excess(self.order(order)) {
+            self.reopen_invoice(other, take(&mut unpaid, &mut settled));
+        }
+        self.reopen_invoice(order, unpaid);
+        Ok(())
+    }
+
+    fn reopen_invoice(&mut self, order: usize, amount: i64) {
+        self.account(order).receivable += amount;
+        if amount > 0 && self.order(order).was_booked() {
             self.order_mut(order).payment = PaymentStatus::Invoiced;
         }
-        Ok(())
     }
 
     pub(super) fn settle_at_till(

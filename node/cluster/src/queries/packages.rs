@@ -106,7 +106,9 @@ impl ReadQuery for PackagesQuery {
             };
             packages.retain(|package| package.definition.performances.iter().any(is_of_event));
         }
-        let offers = packages.into_iter().map(|package| ledger.package_offer(package, replica.now_ms()));
+        let offers = packages
+            .into_iter()
+            .map(|package| ledger.package_offer_at_level(replica.feature_level(), package, replica.now_ms()));
         Ok(offers.collect::<Result<Vec<_>, _>>()?)
     }
 }

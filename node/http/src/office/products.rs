@@ -7,7 +7,7 @@ use marquee_ledger::ids::CardId;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::packages::{PackageKind, PackageOffer};
 use marquee_ledger::{Currency, PackageId, PerformanceId, RenewalId};
-use marquee_services::office::{read_ledger, search};
+use marquee_services::office::{office_level, read_ledger, search};
 use marquee_services::selling::gift_cards::parse_code;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -141,6 +141,7 @@ async fn list_till_products(at: TillContext) -> Result<axum::Json<TillProducts>,
     let venue = own_venue(&at)?;
     let TillContext { app, till, texts, .. } = at;
     let now_ms = app.replica.now_ms();
+    let level = office_level(&app.replica, till.office());
     let mut packages = Vec::new();
     for package in read_ledger(&app.replica, |ledger| ledger.packages(venue))? {
         let has_renewals = package.accepts_renewals(now_ms);
@@ -148,7 +149,7 @@ async fn list_till_products(at: TillContext) -> Result<axum::Json<TillProducts>,
             continue;
         }
         let PackageOffer { package, dates, prices, .. } =
-            read_ledger(&app.replica, |ledger| ledger.package_offer(package, now_ms))?;
+            read_ledger(&app.replica, |ledger| ledger.package_offer_at_level(level, package, now_ms))?;
         let min_events = if let PackageKind::Choice { min_events } = package.definition.kind {
             Some(min_events)
         } else {

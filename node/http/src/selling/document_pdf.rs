@@ -224,7 +224,8 @@ fn payment_lines(texts: Texts, document: &Document, details: Option<&DocumentDet
     let offset_s = details.map_or(document.heading.utc_offset_s, |details| details.due_utc_offset_s);
     let due = payment.due_at_ms.map(|at_ms| local_time(texts, at_ms, offset_s).date);
     lines.extend(due.map(|date| labeled(texts, "invoicing-due-date", date)));
-    lines.push(labeled(texts, "invoicing-reference", BookingNumber::from(document.order).to_string()));
+    let payer = details.and_then(|details| details.payer).unwrap_or(document.order);
+    lines.push(labeled(texts, "invoicing-reference", BookingNumber::from(payer).to_string()));
     lines.extend(text_lines(&payment.bank_details));
     lines
 }
@@ -362,6 +363,18 @@ mod tests {
         };
         assert!(tickets.starts_with("2 × Ticket: Adult, Stalls ("), "{tickets}");
         assert_eq!([price, seats, programs], ["$229.96", "row A, seat 1; row A, seat 2", "6 × Program"]);
+    }
+
+    #[test]
+    fn the_payment_reference_is_the_number_of_the_order_that_has_the_debt() {
+        let invoice = invoice();
+        let mut details = invoice_details();
+        let payer = OrderId(invoice.order.0 + 256);
+        details.payer = Some(payer);
+        let lines = payment_lines(Texts::for_language(Language::English), &invoice, Some(&details));
+        let number = BookingNumber::from(payer).to_string();
+        assert_ne!(number, BookingNumber::from(invoice.order).to_string());
+        assert!(lines.iter().any(|line| matches!(line, Pair(_label, value) if *value == number)));
     }
 
     #[test]

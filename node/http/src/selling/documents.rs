@@ -56,8 +56,10 @@ struct BillingDocumentBody {
     /// The order.
     #[schema(value_type = String)]
     booking_id: OrderId,
-    /// The order's booking number, which is also the payment reference.
+    /// The order's booking number.
     booking_number: String,
+    /// The reference for paying `amount_due`: the booking number, or that of the first order if a basket has one debt.
+    payment_reference: String,
     /// Time of issue.
     issued_at: String,
     /// Number of the document that this one amends or replaces; null for an order's first.
@@ -347,6 +349,7 @@ fn render_document(document: &Document, details: &DocumentDetails) -> BillingDoc
         kind: document.kind.as_str(),
         booking_id: document.order,
         booking_number: BookingNumber::from(document.order).to_string(),
+        payment_reference: BookingNumber::from(details.payer.unwrap_or(document.order)).to_string(),
         issued_at: format_timestamp(document.issued_at_ms),
         refers_to: document.refers_to.map(|number| number.to_string()),
         seller: document.heading.seller.clone(),

@@ -7,7 +7,7 @@ use marquee_ledger::basket::MAX_HOLDS;
 use marquee_ledger::command::Holder;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Hold, HoldId, OrderId, OrderKind};
-use marquee_services::office::read_ledger;
+use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::BasketItem;
 
@@ -200,11 +200,13 @@ impl Basket {
         asking.min_by_key(|line| line.hold.options().donation == 0)
     }
 
-    /// Returns the holds as they would be ordered, with one order fee among them.
+    /// Returns the holds as they would be ordered, with the order fees of a basket.
     pub(super) fn priced_holds(&self, page_context: &PageContext) -> Result<Vec<Hold>, Problem> {
         let mut holds: Vec<Hold> = self.lines.iter().map(|line| line.hold.clone()).collect();
         if holds.len() > 1 {
-            read_ledger(&page_context.app.replica, |ledger| ledger.price_basket(&mut holds))?;
+            let replica = &page_context.app.replica;
+            let level = office_level(replica, holds[0].performance.office());
+            read_ledger(replica, |ledger| ledger.price_basket_at_level(level, &mut holds))?;
         }
         Ok(holds)
     }

@@ -74,7 +74,7 @@ impl LedgerEntry<'_> {
         self.issue_basket_receipts(at, parts, None)
     }
 
-    /// Leaves one order fee, moves an order that is not free to the front, and lets the cards pay.
+    /// Shares the order fees, moves an order that is not free to the front, and lets the cards pay.
     fn price_till_basket(
         &mut self,
         drafts: &mut [OrderDraft],
@@ -85,7 +85,7 @@ impl LedgerEntry<'_> {
         for OrderDraft { performance, terms, places, pricing, .. } in &mut *drafts {
             fees.push(FeePart { performance: *performance, terms, seats: places, pricing });
         }
-        share_order_fee(Some(&*self.tables.offices), kind, &mut fees)?;
+        share_order_fee(Some(&*self.tables.offices), kind, &mut fees, self.steps)?;
         drafts.sort_by_key(|draft| draft.pricing.total() == 0);
         if !sale.cards.is_empty() {
             self.check_sales_open(drafts[0].performance.partition())?;
@@ -160,7 +160,7 @@ impl LedgerEntry<'_> {
         if split.rest == 0 {
             orders[0].payment = PaymentStatus::Free;
         }
-        let due = vec![orders[0].payment_of(split.rest)];
+        let due = self.steps.basket_payments(&orders[0], &orders[1..], split.rest);
         self.open_purchase(&mut orders, due)?;
         let covered: Vec<_> = orders.iter().map(|order| (order.id, order.performance)).collect();
         for (item, order) in covered.into_iter().enumerate() {

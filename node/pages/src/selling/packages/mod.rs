@@ -4,6 +4,8 @@ pub(crate) mod overview;
 pub(crate) mod renewal;
 pub(crate) mod seats;
 
+use std::collections::BTreeSet;
+
 use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::{App, Problem};
 use marquee_ledger::PackageId;
@@ -66,17 +68,28 @@ pub(crate) fn describe_kind(texts: Texts, offer: &PackageOffer) -> String {
     }
 }
 
-/// States the order fees of the performance with the highest ones, since a purchase pays only those.
+/// States the order fees of the performance with the highest fixed part, since a purchase pays only that part, and
+/// those of the performances that charge another percentage.
 pub(crate) fn highest_order_fees<'d>(
     texts: Texts,
     dates: impl IntoIterator<Item = &'d PerformanceDetails>,
 ) -> Option<String> {
-    let notices = dates.into_iter().filter_map(|date| {
-        let list = date.performance.price_list();
-        let fixed: i64 = list.fees(FeeScope::Order, SaleKind::Online).map(|fee| fee.fixed).sum();
-        Some((fixed, order_fee_notice(texts, &date.performance)?))
-    });
-    notices.max().map(|(_fixed, notice)| notice)
+    let mut notices = Vec::new();
+    for date in dates {
+        let fees = || date.performance.price_list().fees(FeeScope::Order, SaleKind::Online);
+        let fixed: i64 = fees().map(|fee| fee.fixed).sum();
+        let percent: u32 = fees().map(|fee| fee.percent.0).sum();
+        notices.extend(order_fee_notice(texts, &date.performance).map(|notice| (fixed, percent, notice)));
+    }
+    notices.sort_unstable();
+    let mut percents = BTreeSet::new();
+    let mut shown = Vec::new();
+    for (_fixed, percent, notice) in notices.into_iter().rev() {
+        if percents.insert(percent) && (shown.is_empty() || percent > 0) {
+            shown.push(notice);
+        }
+    }
+    (!shown.is_empty()).then(|| shown.join("; "))
 }
 
 /// States the largest saving over single tickets, rounded down to a whole percent.

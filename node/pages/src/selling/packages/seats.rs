@@ -256,7 +256,7 @@ impl<'p> Progress<'p> {
         PriceTable { currency: offer.package.currency, concessions, prices }
     }
 
-    /// Returns the current step's share of a choice's price, with its performance's tax and ticket fees.
+    /// Returns the current step's average share of a choice's price, with its performance's tax and ticket fees.
     fn current_share(&self, price: &OfferPrice) -> Option<i64> {
         let package = &self.package.offer.package;
         let index = package

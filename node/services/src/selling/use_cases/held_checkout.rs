@@ -77,7 +77,7 @@ impl<'a> HeldCheckout<'a> {
                 }
             }
             if holds.len() > 1 {
-                ledger.price_basket(&mut holds)?;
+                ledger.price_basket_at_level(self.node.replica().feature_level(), &mut holds)?;
             }
             Ok((ids, holds))
         })?;
