@@ -9,6 +9,7 @@
 
 mod after_sales;
 mod checkout;
+mod own_money;
 
 use std::sync::Arc;
 

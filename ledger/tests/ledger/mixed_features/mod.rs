@@ -21,6 +21,7 @@
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
 //! | [`baskets`] | separate sequences, with their own model, that mix baskets, series, gift cards, passes and a till |
 //! | [`packages`] | likewise, for season tickets and renewals |
+//! | [`till_invoices`] | likewise, for the payments of a basket's separate invoices |
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
@@ -103,6 +104,7 @@ mod staff;
 mod stock;
 mod ticket_limits;
 mod till_baskets;
+mod till_invoices;
 mod tills;
 mod transactions;
 mod upgrade;

@@ -11,6 +11,7 @@ use marquee_ledger::packages::{PackageAction, PackageRefusal, Renewal, RenewalSt
 use marquee_ledger::{Command, ExtendedCommand, HoldId, OrderId, Refusal};
 
 use super::coverage::Seeds;
+use super::transactions::NEWEST_LEVEL;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::{MINUTE_MS, Shop, basket, seat_request};
 use crate::fixture;
@@ -117,6 +118,7 @@ fn random_sequences_sell_only_complete_sets_and_keep_subscribers_seats() {
             epoch: 0,
             reached: BTreeSet::new(),
         };
+        model.shop.0.level = NEWEST_LEVEL;
         for step in 0..STEPS {
             if step == RENEWAL_STEP {
                 model.open_renewals();
@@ -183,8 +185,10 @@ impl Model {
             "{held:?}"
         );
         let mut set = Set::new(&held.ok()?, &dates, seat);
-        set.lines[0].share = 1_251;
-        set.lines[1].share = 1_250;
+        // The single prices are 10.00, 20.00 and 30.00 in each season. Half a cent goes to the first choice.
+        let [first, second] = dates.map(|date| date as i64 % 3 + 1);
+        set.lines[0].share = (2 * 2_501 * first + first + second) / (2 * (first + second));
+        set.lines[1].share = 2_501 - set.lines[0].share;
         self.sets.push(set);
         Some(())
     }

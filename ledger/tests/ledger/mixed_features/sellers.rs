@@ -42,8 +42,9 @@ impl World {
         let Some(requested) = payment.connected.as_deref() else { return };
         let uncapped = (total * i64::from(BASIS_POINTS) + 5_000) / 10_000 + i64::from(requested.fixed);
         let step = i64::from(requested.step);
+        let max = if self.ledger.level < levels::WHOLE_PURCHASES { total } else { (total - 1).max(0) };
         self.accounts
-            .insert(order, ConnectedCharge { fee: uncapped.min(total) / step * step, ..requested.clone() });
+            .insert(order, ConnectedCharge { fee: uncapped.min(max) / step * step, ..requested.clone() });
         if total > 0 {
             let charged = self.charges[&order].connected.clone();
             self.check_account(order, charged.as_deref());

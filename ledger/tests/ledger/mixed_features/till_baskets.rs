@@ -27,7 +27,7 @@ fn random_sequences_at_a_till_return_each_part_to_its_source() {
         |seed| {
             let mut rng = fastrand::Rng::with_seed(seed);
             let mut reached: BTreeSet<&str> = BTreeSet::new();
-            let mut till = BasketTill::open();
+            let mut till = BasketTill::open_at_newest_level();
             let mut definition = series_definition();
             definition.kind = PackageKind::Choice { min_events: 2 };
             till.0.change_package(CHOICE, PackageAction::Save { seller: SELLER, definition }).unwrap();

@@ -8,7 +8,7 @@ use super::{
     ACTIONS, Action, ORDER_LINE_ACTIONS, RECOVERY_ACTIONS, SEARCH_SEQUENCES_MAX, selected_seeds, take_steps,
 };
 
-pub(super) const NEWEST_LEVEL: Level = levels::PURCHASE_CORRECTIONS;
+pub(super) const NEWEST_LEVEL: Level = levels::WHOLE_PURCHASES;
 const STEPS: usize = 90;
 
 const TRANSACTION_ACTIONS: &[(u32, Action)] = &[

@@ -105,6 +105,12 @@ impl BasketTill {
         till
     }
 
+    pub(crate) fn open_at_newest_level() -> Self {
+        let mut till = Self::open();
+        till.0.0.level = levels::WHOLE_PURCHASES;
+        till
+    }
+
     pub(crate) fn change_package(&mut self, action: PackageAction) {
         self.0
             .apply_extended(&ExtendedCommand::Package(Box::new(PackageCommand::new(SERIES, action))))
@@ -184,7 +190,7 @@ impl BasketTill {
         let tickets = order.valid_ticket_indices();
         let quote = self.0.0.read(|reader| {
             reader.quote_till_return_at_level(
-                levels::BASKETS,
+                self.0.0.level,
                 till_id().office(),
                 &order,
                 &tickets,

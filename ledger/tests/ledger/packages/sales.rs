@@ -116,6 +116,25 @@ fn a_choice_needs_different_events_and_the_same_ticket_types() {
 }
 
 #[test]
+fn a_choice_is_divided_by_single_prices_for_each_person() {
+    let mut shop = Shop::with_seasons();
+    let totals = |shop: &mut Shop, request| -> Vec<Vec<i64>> {
+        let orders = shop.buy_set(CHOICE, request).orders;
+        orders
+            .iter()
+            .map(|id| shop.order(*id).tickets.iter().map(|ticket| ticket.place.price).collect())
+            .collect()
+    };
+    assert_eq!(totals(&mut shop, request(&[0, 2], &[0])), [[1_251], [1_250]]);
+    shop.0.level = marquee_ledger::levels::WHOLE_PURCHASES;
+    assert_eq!(totals(&mut shop, request(&[0, 2, 4], &[1])), [[625], [1_876], [1_251]]);
+    let adult_first = Selection::Seats(vec![(2, 0), (3, 1)]);
+    let child_first = Selection::Seats(vec![(2, 1), (3, 0)]);
+    let family = request_for(vec![(0, adult_first), (2, child_first)]);
+    assert_eq!(totals(&mut shop, family), [[625, 300], [900, 1_876]]);
+}
+
+#[test]
 fn a_hold_takes_extras_but_keeps_its_tickets_and_price() {
     let mut shop = Shop::with_seasons();
     let donation = Some(Donation { name: "Roof".to_owned(), suggested: Vec::new() });

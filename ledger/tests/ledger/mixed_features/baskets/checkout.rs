@@ -197,9 +197,7 @@ impl Model {
     }
 
     fn price(&self, mut lines: Vec<Line>, entered: &[usize]) -> Option<Basket> {
-        let base: i64 = lines.iter().filter(|line| !line.is_card()).map(|line| line.price).sum();
-        let fees = [100, base / 10];
-        let fee = lines.iter().filter_map(|line| fees.get(line.performance).copied()).max().unwrap_or(0);
+        let fee = if lines.iter().any(|line| line.performance == 0) { 100 } else { 0 };
         lines.iter_mut().for_each(|line| line.pass = None);
         for &card in entered {
             let is_pass = self.cards[card].is_pass;

@@ -39,6 +39,7 @@ pub(super) struct Basket {
     pub(super) payer: Option<OrderId>,
     pub(super) channel: Channel,
     pub(super) is_paid: bool,
+    /// The fixed order fee, which the lines share.
     pub(super) fee: i64,
     /// Each gift card with the part that has not returned to it.
     pub(super) parts: Vec<(usize, i64)>,
@@ -98,9 +99,10 @@ impl Line {
         self.performance >= GIFT_CARD
     }
 
-    /// Returns the price, or the surcharge if a pass pays.
+    /// Returns the price, or the surcharge if a pass pays, with the percentage fee of the second performance.
     pub(super) fn money(&self) -> i64 {
-        if self.pass.is_some() { (self.price - COVERED_PRICE).max(0) } else { self.price }
+        let fee = if self.performance == 1 { self.price / 10 } else { 0 };
+        fee + if self.pass.is_some() { (self.price - COVERED_PRICE).max(0) } else { self.price }
     }
 }
 
@@ -125,7 +127,7 @@ impl Basket {
         self.lines.iter_mut().for_each(|line| line.is_live = is_live);
     }
 
-    /// Returns the price of the remaining lines. The order fee stays while there is a ticket.
+    /// Returns the price of the remaining lines. The fixed fee stays while there is a ticket.
     pub(super) fn worth(&self) -> i64 {
         let live = self.lines.iter().filter(|line| line.is_live);
         let prices: i64 = live.map(|line| line.money() + line.pass.map_or(0, |_pass| VISIT_VALUE)).sum();
@@ -152,7 +154,7 @@ impl Basket {
 
 impl Model {
     pub(super) fn new(seed: u64) -> Self {
-        let mut till = BasketTill::open();
+        let mut till = BasketTill::open_at_newest_level();
         let gift_card = CardProductKind::GiftCard { suggested: vec![CARD_PRICE], min: 100, max: 10_000 };
         let pass = CardProductKind::Pass {
             visits: 3,
