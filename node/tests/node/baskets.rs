@@ -338,7 +338,8 @@ async fn one_bank_transfer_is_requested_and_withdrawn_for_the_whole_basket() {
 
     let rules = json!({"pay_later": {"days": 7, "max_tickets": 4, "instructions": "IBAN DE00"}});
     add(&mut browser, &add_play(&show, "Hamlet", 1, rules.clone()).await, ONE_SEAT).await;
-    let (medea, page) = add(&mut browser, &add_play(&show, "Medea", 2, rules).await, ONE_SEAT).await;
+    let seats = add_play(&show, "Medea", 2, rules).await;
+    let (medea, page) = add(&mut browser, &seats, ONE_SEAT).await;
     assert_eq!(count(&page, "pay-later"), 1);
     let holds = field_value(&page, "holds");
     let ordered = submit(
@@ -356,6 +357,9 @@ async fn one_bank_transfer_is_requested_and_withdrawn_for_the_whole_basket() {
     let email =
         wait_for_email(&catcher, "ada@example.com", "Please pay by bank transfer: Hamlet and 1 more").await;
     assert!(email.contains("$90.00") && email.contains("Medea"), "{email}");
+
+    let preview = organizer_browser(&show.house).get(&format!("/organizer{seats}/cancellation")).await;
+    assert_shows(&preview, 200, &["1 unpaid purchase by bank transfer includes other performances"]);
 
     let member = app.selling.find_hold(medea).unwrap().unwrap().order.unwrap();
     let path = format!("/v1/bookings/{member}/cancellation");

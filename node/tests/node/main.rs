@@ -12,6 +12,7 @@ mod after_sales;
 mod api_operations;
 mod backward_compatibility;
 mod bank_transfers;
+mod basket_money;
 mod baskets;
 mod best_seats;
 mod booking_lookup;

@@ -186,7 +186,11 @@ impl OrderEmailContext<'_> {
             }
             OrderNotice::Expired => reason
                 .into_iter()
-                .chain([translate("bank-transfer-ended-words")])
+                .chain([translate(if is_off {
+                    "bank-transfer-canceled-words"
+                } else {
+                    "bank-transfer-ended-words"
+                })])
                 .chain(describe_owed_transfer(texts, order))
                 .collect(),
             OrderNotice::Ticket { ticket, what: TicketNotice::Offered } => {

@@ -5,6 +5,7 @@ use axum::response::Response;
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
+use marquee_ledger::commerce::owed_refunds;
 use marquee_ledger::history::OrderAction;
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, PerformanceId, VenueId};
 use marquee_services::selling::PerformanceDetails;
@@ -104,7 +105,7 @@ pub(super) async fn show_balances(
         frame: organizer.page_context.layout(NavItem::Organize),
         trail,
         lead,
-        balances: balance_rows(&organizer, &open)?,
+        balances: balance_rows(&organizer, &open, query.performance)?,
         next_balances,
         has_returns: query.performance.is_none(),
         returns,
@@ -116,15 +117,25 @@ pub(super) fn balances_path(venue: VenueId) -> String {
     format!("/organizer/venues/{venue}/balances")
 }
 
+/// Lists each refund under the order that it is for. With `performance`, omits the balances of other performances.
 fn balance_rows(
     organizer: &OrganizerContext,
     orders: &[Order],
+    performance: Option<PerformanceId>,
 ) -> Result<Vec<(OrderLabel, OpenBalance)>, Failure> {
+    let is_listed = |order: &&Order| performance.is_none_or(|performance| order.performance == performance);
     let mut rows = Vec::new();
-    for order in orders {
-        // Orders of another organizer's event at this venue stay private.
-        let Ok(details) = organizer.load_performance(order.performance) else { continue };
-        for balance in open_balances(organizer, &organizer.page_context.app.selling.purchase_view(order)?) {
+    for payer in orders {
+        let purchase = organizer.page_context.app.selling.purchase_view(payer)?;
+        let refunds = owed_refunds(purchase.orders());
+        for balance in open_balances(organizer, &purchase) {
+            let refund =
+                refunds.iter().find(|refund| (refund.payer, Some(refund.id)) == (payer.id, balance.refund));
+            let is_subject =
+                |order: &&Order| refund.map_or(order.id == payer.id, |refund| refund.is_for(order));
+            let Some(order) = purchase.orders().iter().filter(is_subject).find(is_listed) else { continue };
+            // Orders of another organizer's event at this venue stay private.
+            let Ok(details) = organizer.load_performance(order.performance) else { continue };
             rows.push((OrderLabel::new(organizer, order, &details, balance.since_ms), balance));
         }
     }

@@ -8,6 +8,7 @@ use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::office::read_ledger;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_state::catalog::command::Action;
@@ -32,6 +33,8 @@ struct CancelPerformancePage {
     money: String,
     waiting: String,
     held: String,
+    /// The warning that unpaid baskets lose their seats at other performances too.
+    unpaid_baskets: Option<String>,
     is_anybody_affected: bool,
     form: FormView,
 }
@@ -98,6 +101,9 @@ async fn build_page(
         .ledger_performance(performance.id)?
         .map(|sold| SeatStatusCounts::from_performance(&sold));
     let held = counts.map_or(0, |counts| counts.held);
+    let unpaid_baskets = read_ledger(&organizer.page_context.app.replica, |ledger| {
+        ledger.count_unpaid_baskets(performance.id)
+    })?;
     let here = format!("/organizer/performances/{}", performance.id);
     let when = localizer.format_time(performance.schedule.starts_at_ms, &showing.zone);
     let reason = Field::with_kind("textarea", "reason", localizer.t("org-reason"))
@@ -118,6 +124,8 @@ async fn build_page(
         money: format_amounts(localizer, &takings, Some(performance.sale.currency), |sums| sums.at_stake),
         waiting: localizer.format_number(takings.waiting),
         held: localizer.format_number(held.into()),
+        unpaid_baskets: (unpaid_baskets > 0)
+            .then(|| localizer.count("org-call-off-unpaid-baskets", unpaid_baskets as u64)),
         is_anybody_affected: takings.booked > 0 || takings.waiting > 0 || held > 0,
         form: form
             .with_hidden_field("version", filled.fields.get("version"))

@@ -286,7 +286,7 @@ fn build_rows(
             row.extend(exported.campaign.as_ref().map(Campaign::values).unwrap_or_default().map(Cell::text));
             row.push(old_number.map_or(Cell::Empty, Cell::text));
             row.push(paid(Tender::StoredValue));
-            let share = || Cell::Money(basket_share(&exported.order), exported.order.currency);
+            let share = || Cell::Money(basket_share(exported), exported.order.currency);
             row.push(if nth == 0 { share() } else { Cell::Empty });
         }
     }
@@ -341,7 +341,7 @@ fn order_row(exported: &ExportedOrder, details: &PerformanceDetails) -> Row {
     row.extend(extra_cells(order));
     let later: Vec<String> = order.successors().iter().map(|later| later.order.to_string()).collect();
     row.push(Cell::text(later.join(" ")));
-    row.extend(tender_cells(order, &exported.payments));
+    row.extend(tender_cells(exported));
     row
 }
 
@@ -386,8 +386,6 @@ fn ticket_row(
     cells.extend(detail_cells(order));
     cells.push(if nth == 0 { Cell::Money(order.extras(), order.currency) } else { Cell::Empty });
     cells.push(derived.exchanged_for.map_or(Cell::Empty, |later| Cell::text(later.to_string())));
-    cells.extend(
-        tender_cells(order, &exported.payments).map(|cell| if nth == 0 { cell } else { Cell::Empty }),
-    );
+    cells.extend(tender_cells(exported).map(|cell| if nth == 0 { cell } else { Cell::Empty }));
     cells
 }

@@ -129,6 +129,7 @@ pub(super) async fn show_live_sales(
         organizer.page_context.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
     let (add_ons, gaps) = AddOnTable::load(&organizer, RevenueScope::Performance(id)).await?;
     let reservations = reservation_rows(&organizer, &showing)?;
+    let cancelled = RefundProgressView::load(&organizer, &showing, takings.as_deref()).await?;
     let page = build_page(&organizer, &showing, &seats, &minutes, takings.as_deref(), reservations, &done);
     let waitlist =
         organizer.page_context.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
@@ -137,7 +138,7 @@ pub(super) async fn show_live_sales(
         .facts
         .waitlist_offers
         .then(|| organizer.localizer.format_number(waitlist.waiting.into()));
-    organizer.page_context.render(&LiveSalesPage { waiting_parties, add_ons, gaps, ..page })
+    organizer.page_context.render(&LiveSalesPage { cancelled, waiting_parties, add_ons, gaps, ..page })
 }
 
 fn build_page(
@@ -191,8 +192,7 @@ fn build_page(
             localizer.with2("org-on-sale-span", "from", &from.text, "until", &until.text)
         },
         when,
-        cancelled: (!is_scheduled)
-            .then(|| RefundProgressView::new(organizer, performance.cancelled_because.clone(), takings)),
+        cancelled: None,
         moved: performance.moved_from_ms.filter(|_from| is_scheduled).map(|from_ms| {
             let before = localizer.format_time(from_ms, &showing.zone);
             let coming = localizer.count("org-coming", seats.performance.coming.into());
@@ -229,11 +229,23 @@ fn build_page(
 }
 
 impl RefundProgressView {
-    fn new(organizer: &OrganizerContext, reason: String, takings: Option<&RevenueTotals>) -> Self {
+    /// Returns `None` for a scheduled performance.
+    async fn load(
+        organizer: &OrganizerContext,
+        showing: &PerformanceDetails,
+        takings: Option<&RevenueTotals>,
+    ) -> Result<Option<Self>, Failure> {
+        let performance = &showing.performance;
+        if performance.status == PerformanceStatus::Scheduled {
+            return Ok(None);
+        }
         let localizer = &organizer.localizer;
-        // Refunds under way include those that wait for a dispute or at the box office.
-        let (left, unpaid) = takings
-            .map_or((0, 0), |takings| (takings.booked, takings.refunds_under_way + takings.refunds_failed));
+        let app = organizer.page_context.app.clone();
+        let id = performance.id;
+        // The totals count a refund for the order that has the payment, which may be for another performance.
+        let counted = tokio::task::spawn_blocking(move || app.selling.count_unpaid_refunds(id));
+        let unpaid = counted.await.map_err(|_stopped| Failure::Stopping)?? as u64;
+        let left = takings.map_or(0, |takings| takings.booked);
         let is_done = takings.is_some() && left == 0 && unpaid == 0;
         let progress = match (takings, is_done) {
             (None, _) => localizer.t("org-counting"),
@@ -243,7 +255,8 @@ impl RefundProgressView {
                 localizer.with2("org-cancelled-progress", "orders", &left, "refunds", &unpaid)
             }
         };
-        Self { reason, progress, is_done, has_unpaid_refunds: unpaid > 0 }
+        let reason = performance.cancelled_because.clone();
+        Ok(Some(Self { reason, progress, is_done, has_unpaid_refunds: unpaid > 0 }))
     }
 }
 

@@ -6,6 +6,7 @@ use marquee_ledger::commerce::{Payment, Tender};
 use marquee_ledger::history::Actor;
 use marquee_ledger::money::PostingAccount;
 
+use super::order_reader::ExportedOrder;
 use super::spreadsheet::Cell;
 
 pub(super) fn channel_name(order: &Order) -> &'static str {
@@ -43,9 +44,10 @@ pub(super) fn method_name(order: &Order) -> &str {
     }
 }
 
-/// Returns the columns from `paid_gateway` to `cash_rounding`. `payments` are those of `order`.
-pub(super) fn tender_cells(order: &Order, payments: &[Payment]) -> [Cell; 8] {
-    let paid = |tender| paid_through(payments, tender);
+/// Returns the columns from `paid_gateway` to `cash_rounding`.
+pub(super) fn tender_cells(exported: &ExportedOrder) -> [Cell; 8] {
+    let order = &exported.order;
+    let paid = |tender| paid_through(&exported.payments, tender);
     let rounding: i64 = order.till_payments().iter().map(|payment| payment.rounding).sum();
     let amounts = [
         paid(Tender::Gateway),
@@ -53,16 +55,23 @@ pub(super) fn tender_cells(order: &Order, payments: &[Payment]) -> [Cell; 8] {
         paid(Tender::Terminal),
         paid(Tender::Bank),
         paid(Tender::Reseller),
-        order.balance(PostingAccount::Exchange) - basket_share(order),
-        -order.balance(PostingAccount::Owed),
+        paid_by_other_orders(exported) - basket_share(exported),
+        exported.refunds_owed,
         rounding,
     ];
     amounts.map(|amount| Cell::Money(amount, order.currency))
 }
 
-/// Returns the amount that the first order of a basket paid for `order`, after refunds. It is negative for that order.
-pub(super) fn basket_share(order: &Order) -> i64 {
-    if order.is_in_basket() { order.balance(PostingAccount::Exchange) + order.exchanged_amount() } else { 0 }
+/// Returns the amount that another order of the basket paid for this one, after paid refunds. It is negative for that order.
+pub(super) fn basket_share(exported: &ExportedOrder) -> i64 {
+    let order = &exported.order;
+    if order.is_in_basket() { paid_by_other_orders(exported) + order.exchanged_amount() } else { 0 }
+}
+
+/// The postings move a refund to the order that has the payment when it is granted, but an export only once it is paid.
+fn paid_by_other_orders(exported: &ExportedOrder) -> i64 {
+    let order = &exported.order;
+    order.balance(PostingAccount::Exchange) + order.balance(PostingAccount::Owed) + exported.refunds_owed
 }
 
 pub(super) fn tender_cell(order: &Order, payments: &[Payment], tender: Tender) -> Cell {

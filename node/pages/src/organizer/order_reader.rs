@@ -9,9 +9,11 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::campaigns::Campaign;
-use marquee_ledger::commerce::{Payment, Purchase, Seller};
+use marquee_ledger::commerce::{Payment, Purchase, Seller, owed_refunds};
+use marquee_ledger::money::PostingAccount;
 use marquee_ledger::{EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
 use marquee_services::office::office_level;
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::reports::order_list::SellerOrders;
 use marquee_state::partition::Partition;
 
@@ -32,6 +34,8 @@ pub(super) struct ExportedOrder {
     /// unknown during a rolling upgrade to feature level 9.
     pub(super) used: Option<Vec<(TicketId, Option<u64>)>>,
     pub(super) payments: Vec<Payment>,
+    /// The unpaid refunds for the order, whichever payment they draw on.
+    pub(super) refunds_owed: i64,
     pub(super) campaign: Option<Campaign>,
 }
 
@@ -59,7 +63,14 @@ impl OrderReader {
             && let Some(order) = self.pending.pop_front()
         {
             tickets += order.tickets.len();
-            batch.push(ExportedOrder { order, used: None, payments: Vec::new(), campaign: None });
+            let refunds_owed = -order.balance(PostingAccount::Owed);
+            batch.push(ExportedOrder {
+                order,
+                used: None,
+                payments: Vec::new(),
+                refunds_owed,
+                campaign: None,
+            });
         }
         let mut result = add_details(&app.replica, &mut batch).await;
         if matches!(result, Err(Failure::Moved { .. })) {
@@ -67,6 +78,7 @@ impl OrderReader {
             result = add_details(&app.replica, &mut batch).await;
         }
         result?;
+        assign_shared_refunds(app, &mut batch).await?;
         Ok(Some(batch))
     }
 
@@ -95,6 +107,20 @@ impl OrderReader {
         (self.pending, self.has_next_page) = (orders.into(), has_next_page);
         Ok(())
     }
+}
+
+/// Counts each unpaid refund for the order that granted it, instead of the one that has the payment.
+async fn assign_shared_refunds(app: &App, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
+    let mut sharing: Vec<&mut ExportedOrder> =
+        batch.iter_mut().filter(|exported| exported.order.may_share_refunds()).collect();
+    let ids: Vec<OrderId> = sharing.iter().map(|exported| exported.order.id).collect();
+    let records = RemoteRecords::fetch(&app.replica, &ids).await?;
+    for exported in &mut sharing {
+        let refunds = owed_refunds(records.purchase_view(&app.selling, &exported.order)?.orders());
+        let own = refunds.iter().filter(|refund| refund.order == exported.order.id);
+        exported.refunds_owed = own.map(|refund| refund.amount).sum();
+    }
+    Ok(())
 }
 
 /// Sends three queries to each group, however many of its venues the orders are from.

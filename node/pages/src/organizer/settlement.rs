@@ -45,6 +45,8 @@ pub(super) struct OpenBalance {
     pub(super) description: String,
     pub(super) amount: String,
     pub(super) since_ms: u64,
+    /// The refund, if the balance is a debt.
+    pub(super) refund: Option<RefundId>,
     /// Empty while a dispute is open, because the bank may still return the same money.
     pub(super) links: Vec<SettlementLink>,
 }
@@ -69,7 +71,14 @@ pub(super) fn open_balances(organizer: &OrganizerContext, purchase: &PurchaseVie
             label: localizer.t(text_keys(*action).0),
         });
         let amount = localizer.format_money(amount, order.currency);
-        OpenBalance { kind, description: localizer.t(key), amount, since_ms, links: links.collect() }
+        OpenBalance {
+            kind,
+            description: localizer.t(key),
+            amount,
+            since_ms,
+            refund: None,
+            links: links.collect(),
+        }
     };
     let is_disputed = order.dispute_state() == DisputeState::Open;
     let mut balances = Vec::new();
@@ -85,7 +94,10 @@ pub(super) fn open_balances(organizer: &OrganizerContext, purchase: &PurchaseVie
             }
             DebtKind::Manual => ("manual", "balances-box-office", &all[1..]),
         };
-        balances.push(balance(kind, key, debt.amount, debt.since_ms, actions));
+        balances.push(OpenBalance {
+            refund: Some(refund),
+            ..balance(kind, key, debt.amount, debt.since_ms, actions)
+        });
     }
     let (unpaid, remainder) =
         purchase.account().map_or((0, 0), |account| (account.charged_back, account.remainder()));

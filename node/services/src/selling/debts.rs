@@ -1,9 +1,13 @@
 //! Settling debts and invoices, and listing the orders that need the organizer's attention.
 
+use std::collections::BTreeSet;
+
 use marquee_cluster::replica::{Failure, Snapshot};
+use marquee_cluster::reports::revenue::try_for_each_order;
 use marquee_compile_once::compile_once;
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
-use marquee_ledger::{Command, Order, OrderId, Outcome, RequestKey, VenueId};
+use marquee_ledger::order::RefundStatus;
+use marquee_ledger::{Command, Order, OrderId, Outcome, PerformanceId, RequestKey, VenueId};
 
 use super::{SalesError, SalesService, unexpected_outcome};
 
@@ -62,6 +66,28 @@ impl SalesService {
         let snapshot = self.venue_snapshot(venue.partition())?;
         let orders = snapshot.ledger()?.used_returns(venue.partition(), after, limit)?;
         Ok(orders)
+    }
+
+    /// Counts the unpaid refunds for a performance's orders, whichever payment they draw on. It reads all the orders, so
+    /// call it on a blocking thread.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn count_unpaid_refunds(&self, performance: PerformanceId) -> Result<usize, Failure> {
+        let snapshot = self.0.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        let mut unpaid = BTreeSet::new();
+        try_for_each_order(&ledger, performance, |order| {
+            unpaid.extend(ledger.refunds_owed_for(order)?.iter().map(|refund| (refund.payer, refund.id.0)));
+            // A refund that failed below feature level 9 is not recorded as owed.
+            for (index, refund) in (0..=u16::MAX).zip(&order.refunds) {
+                if matches!(refund.status, RefundStatus::Failed { .. }) {
+                    unpaid.insert((order.id, index));
+                }
+            }
+            Ok(())
+        })?;
+        Ok(unpaid.len())
     }
 
     /// Returns a snapshot, unless the venue is moving: its orders may already have changed in the new group.

@@ -255,6 +255,10 @@ org-cancelled-all-refunded = Alle Bestellungen sind storniert, und keine Erstatt
 org-call-off = Termin absagen
 org-call-off-words = Es wird nichts mehr verkauft, und alle bekommen alles zurück, was auch immer vereinbart war. Das lässt sich nicht rückgängig machen.
 org-call-off-follow-up = Sie können den Gästen auch danach noch schreiben. Reservierungen bleiben mit Telefonnummer auf der Seite des Termins, damit Sie dort anrufen können.
+org-call-off-unpaid-baskets = { $count ->
+    [one] { $count } unbezahlter Kauf per Überweisung enthält weitere Vorstellungen. Er endet ganz: Auch diese Plätze werden freigegeben und müssen neu bestellt werden.
+   *[other] { $count } unbezahlte Käufe per Überweisung enthalten weitere Vorstellungen. Sie enden ganz: Auch diese Plätze werden freigegeben und müssen neu bestellt werden.
+}
 org-reservations = Reservierungen
 org-call-off-reason-hint = Das lesen die Käufer.
 org-affected = Betroffene Bestellungen

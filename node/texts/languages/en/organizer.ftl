@@ -255,6 +255,10 @@ org-cancelled-all-refunded = All orders are canceled, and no refunds are outstan
 org-call-off = Cancel this performance
 org-call-off-words = Sales will stop and all buyers will be refunded in full, regardless of your cancellation policy. This cannot be undone.
 org-call-off-follow-up = You can still e-mail the ticket holders afterward. Reservations stay on the performance’s page with their phone numbers, so that you can call those customers.
+org-call-off-unpaid-baskets = { $count ->
+    [one] { $count } unpaid purchase by bank transfer includes other performances. It ends as a whole, so the buyer loses those seats too and must order them again.
+   *[other] { $count } unpaid purchases by bank transfer include other performances. Each ends as a whole, so the buyers lose those seats too and must order them again.
+}
 org-reservations = Reservations
 org-call-off-reason-hint = Buyers will see this.
 org-affected = Affected orders

@@ -255,6 +255,10 @@ org-cancelled-all-refunded = Todos los pedidos están cancelados y no queda ning
 org-call-off = Cancelar la función
 org-call-off-words = Se detendrá la venta y se reembolsará el importe íntegro a todos, sea cual sea la política de cancelación. No se puede deshacer.
 org-call-off-follow-up = Después podrá seguir escribiendo a quienes tenían entradas. Las reservas permanecen en la página de la función con su teléfono, para que pueda llamar a esos clientes.
+org-call-off-unpaid-baskets = { $count ->
+    [one] { $count } compra por transferencia sin pagar incluye otras funciones. Finaliza por completo, así que el comprador pierde también esos asientos y debe volver a pedirlos.
+   *[other] { $count } compras por transferencia sin pagar incluyen otras funciones. Finalizan por completo, así que los compradores pierden también esos asientos y deben volver a pedirlos.
+}
 org-reservations = Reservas en taquilla
 org-call-off-reason-hint = Lo leen los compradores.
 org-affected = Pedidos afectados

@@ -1,7 +1,10 @@
 //! Settling owed refunds and invoices, and listing a venue's open balances and returns of used tickets.
 
+use std::collections::BTreeSet;
+
 use jiff::civil::Date;
-use marquee_cluster::reports::revenue::for_each_order;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::revenue::try_for_each_order;
 use marquee_compile_once::compile_once;
 use marquee_ledger::bank_transfer::BankPayment;
 use marquee_ledger::commerce::{OrderAccount, PaymentReversal};
@@ -168,14 +171,28 @@ pub fn list_balances(
             // Unlike the venue's index, a scan also finds refunds that failed below feature level 9.
             let (snapshot, mut open) = (selling.venue_snapshot(venue.partition())?, Vec::new());
             let (ledger, mut charged_back) = (snapshot.ledger()?, Vec::new());
-            for_each_order(&ledger, performance, |order| {
+            let mut payers = BTreeSet::new();
+            try_for_each_order(&ledger, performance, |order| {
+                payers.extend(
+                    ledger
+                        .refunds_owed_for(order)?
+                        .iter()
+                        .map(|refund| refund.payer)
+                        .filter(|payer| *payer != order.id),
+                );
                 let is_in_page = open.len() <= limit && Some(order.id) > after;
                 if is_in_page && order.has_open_balance() {
                     open.push(order.clone());
                 } else if is_in_page && order.is_charged_back() {
                     charged_back.push(order.clone());
                 }
+                Ok(())
             })?;
+            for payer in payers.into_iter().filter(|payer| Some(*payer) > after) {
+                open.extend(
+                    ledger.order(payer).map_err(Failure::from)?.filter(|payer| !payer.debts().is_empty()),
+                );
+            }
             for order in charged_back {
                 if selling.purchase_view(&order)?.account().is_some_and(OrderAccount::has_chargeback_balance)
                 {
@@ -184,6 +201,7 @@ pub fn list_balances(
             }
             open.retain(is_visible);
             open.sort_by_key(|order| order.id);
+            open.dedup_by_key(|order| order.id);
             open
         }
     };
