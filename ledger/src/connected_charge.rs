@@ -3,11 +3,10 @@
 //! The gateway moves the fee from the seller to the operator. It is not part of an order's postings, which record the
 //! money between the buyer and the seller.
 
-use marquee_schema::{Level, Stored};
+use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::PaymentChoice;
-use crate::levels;
 use crate::order::{GatewayRefundState, Order, Refund, RefundStatus};
 
 /// The seller's gateway account and the operator's fee. Neither changes once the order is placed.
@@ -35,14 +34,10 @@ impl ConnectedCharge {
         fee - fee % i64::from(self.step.max(1))
     }
 
-    /// Returns the fee on a new charge. From feature level 21 on, it stays below the charge, as Stripe requires.
-    pub(crate) fn fee_at_level(&self, charge: i64, level: Level) -> i64 {
+    /// Returns the fee on a new charge. It stays below the charge, as Stripe requires.
+    pub(crate) fn fee_below(&self, charge: i64) -> i64 {
         let fee = self.fee_on(charge);
-        if level >= levels::WHOLE_PURCHASES && fee > 0 && fee == charge {
-            fee - i64::from(self.step.max(1))
-        } else {
-            fee
-        }
+        if fee > 0 && fee == charge { fee - i64::from(self.step.max(1)) } else { fee }
     }
 }
 
@@ -118,8 +113,7 @@ mod tests {
     fn fee_stays_one_step_below_the_charge() {
         for (step, total, expected) in [(1, 50, 49), (10, 50, 40), (10, 55, 50), (1, 61, 60), (1, 0, 0)] {
             let charge = ConnectedCharge { fixed: 60, step, ..ConnectedCharge::default() };
-            assert_eq!(charge.fee_at_level(total, levels::WHOLE_PURCHASES), expected);
-            assert_eq!(charge.fee_at_level(total, levels::CARDS), charge.fee_on(total));
+            assert_eq!(charge.fee_below(total), expected);
         }
     }
 }

@@ -33,7 +33,7 @@ impl LedgerEntry<'_> {
         let minimum = request.payment.checkout.as_ref().map_or(0, |checkout| checkout.minimum_charge);
         let split = self
             .card_rows()
-            .split_holds(&request.cards, holds, terms, minimum, self.level)?
+            .split_holds(&request.cards, holds, terms, minimum, self.steps)?
             .map_err(ApplyError::Extended)?;
         if request.expected_rest.is_some_and(|expected| expected != split.rest) {
             let rest = Money { amount: split.rest, currency: terms[0].currency };

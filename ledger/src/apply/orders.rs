@@ -166,11 +166,11 @@ impl LedgerEntry<'_> {
     ) -> Result<(Order, Purchase), FatalError> {
         let id = OrderId(self.next_id(hold.performance));
         let now_ms = self.at.now_ms;
-        let level = self.level;
+        let steps = self.steps;
         let terms = &self.inventory_mut(hold.performance)?.offer.terms;
         let mut connected = payment.connected.clone();
         if let Some(connected) = &mut connected {
-            connected.fee = connected.fee_at_level(hold.amount_due(), level);
+            connected.fee = steps.fee_below(connected, hold.amount_due());
         }
         let purchase = Purchase {
             performance: hold.performance,
@@ -211,7 +211,7 @@ impl LedgerEntry<'_> {
         for (order, (_id, hold)) in orders.iter_mut().zip(&mut *holds) {
             let charged = if order.is_basket_member() { 0 } else { due };
             if let Some(connected) = &mut order.choice.connected {
-                connected.fee = connected.fee_at_level(charged, self.level);
+                connected.fee = self.steps.fee_below(connected, charged);
             }
             hold.order = Some(order.id);
             if due == 0 {

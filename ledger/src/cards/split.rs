@@ -15,6 +15,7 @@ use super::{
     CardCredential, CardPayment, CardRefusal, CardRows, CardState, CardStatus, MAX_CARDS_PER_PAYMENT,
     PassTerms,
 };
+use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::exchange::lines::set_amount;
@@ -114,7 +115,7 @@ impl<R: OfficeRows> CardRows<'_, R> {
         holds: &mut [Hold],
         terms: &[Terms],
         minimum_charge: i64,
-        level: Level,
+        steps: Steps,
     ) -> Result<Result<CardSplit, ExtendedRefusal>, FatalError> {
         let Some(first) = terms.first().filter(|_terms| !entered.is_empty()) else {
             return Ok(Ok(CardSplit { parts: Vec::new(), rest: holds.iter().map(Hold::amount_due).sum() }));
@@ -135,10 +136,9 @@ impl<R: OfficeRows> CardRows<'_, R> {
         let rules = SplitRules { currency: first.currency, minimum_charge, is_online: true };
         let mut result = self.split(entered, &mut items, rules)?;
         if let Ok(split) = &mut result
-            && level >= levels::WHOLE_PURCHASES
             && (1..minimum_charge).contains(&split.rest)
         {
-            split.waive_rest(&mut items);
+            steps.waive_rest(split, &mut items);
         }
         Ok(result)
     }
@@ -199,7 +199,7 @@ impl Reader<'_> {
             return Ok(Err(ExtendedRefusal::Card { index: 0, reason: CardRefusal::Unknown }));
         };
         let terms = self.terms_of_holds(holds)?;
-        cards.split_holds(entered, holds, &terms, minimum_charge, level)
+        cards.split_holds(entered, holds, &terms, minimum_charge, Steps::at(level))
     }
 }
 
@@ -301,7 +301,7 @@ impl CardSplit {
 
     /// Discounts every line to the amount that a pass pays for it. Gift cards pay nothing of a rest this small. Does
     /// nothing without a visit, or if a card is being sold, because that would create a balance that nobody paid for.
-    fn waive_rest(&mut self, items: &mut [SaleItem<'_>]) {
+    pub(crate) fn waive_rest(&mut self, items: &mut [SaleItem<'_>]) {
         let has_visit = self.parts.iter().any(|part| !part.tickets.is_empty());
         if !has_visit || items.iter().any(|item| item.event.is_card_product()) {
             return;

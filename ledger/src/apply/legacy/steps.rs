@@ -10,10 +10,12 @@ use crate::apply::history::Cause;
 use crate::apply::office::CheckedReturn;
 use crate::apply::pricing::PriceRequest;
 use crate::apply::{ApplyError, LedgerEntry};
+use crate::cards::{CardSplit, SaleItem};
 use crate::command::PricedSeat;
 use crate::commerce::{
     Draft, LineId, OrderAccount, Payment, Purchase, PurchaseState, StatementCommand, TicketIndex, Transaction,
 };
+use crate::connected_charge::ConnectedCharge;
 use crate::discarded::DiscardedOrder;
 use crate::documents::{Document, DocumentRequest, OrderDocuments};
 use crate::error::FatalError;
@@ -169,6 +171,8 @@ steps! {
         basket_payments(first: &Order, members: &[Order], due: i64) -> Vec<Payment> = vec![first.payment_of(due)];
         covered_by_payments(state: &PurchaseState, order: &Order) -> i64
             = state.purchase.account(order.id).map_or(0, |account| account.paid().max(0));
+        fee_below(connected: &ConnectedCharge, charge: i64) -> i64 = connected.fee_on(charge);
+        waive_rest(split: &mut CardSplit, items: &mut [SaleItem<'_>]) = ();
         other_payer(order: &Order) -> Option<OrderId> = None;
         order_fees(split: &FeeSplit, parts: &[FeePart<'_>]) -> Vec<Vec<OrderLine>> = split.highest_on_all_tickets(parts);
         weigh_choice(package: &Package, dates: &mut [Vec<SetSeat>]) = ();
