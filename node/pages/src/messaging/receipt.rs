@@ -17,7 +17,7 @@ use crate::messaging::emails::MessageComposer;
 use crate::messaging::purchase_emails::main_order;
 use crate::selling::booking::describe_payment;
 use crate::selling::order_summary::{OrderSummary, SummaryRow};
-use crate::selling::purchase_dates::merge_terms;
+use crate::selling::performance_text::merge_terms;
 
 /// The displayed widths of a portrait and of a landscape image, in CSS pixels.
 const POSTER_WIDTH: u32 = 160;

@@ -14,7 +14,7 @@ use marquee_ledger::{HoldId, OrganizationId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 
 use super::basket::has_date;
-use super::purchase_dates::describe_performance;
+use super::performance_text::describe_performance;
 use crate::web::visit::{HELD_COOKIE_SECONDS, NavItem, PageContext, PageLayout, redirect_to};
 
 const BASKET_COOKIE: &str = "marquee_basket";

@@ -23,7 +23,7 @@ use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
-use super::purchase_dates::describe_performance;
+use super::performance_text::describe_performance;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 

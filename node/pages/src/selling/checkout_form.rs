@@ -12,7 +12,7 @@ use serde::Deserialize;
 
 use super::basket::{Basket, BasketLine, parse_holds};
 use super::checkout_codes::is_about_code;
-use super::purchase_dates::describe_performance;
+use super::performance_text::describe_performance;
 use crate::web::error_pages::ProblemView;
 
 /// The checkout form. Ordering and changing the hold submit the same fields.

@@ -19,7 +19,7 @@ use super::basket::{Basket, BasketLine, format_holds};
 use super::checkout_choices::{add_on_field, can_change, quantity_of};
 use super::checkout_form::{CheckoutForm, Feedback, SelectOption};
 use super::checkout_quantities::{QuantityRow, quantity_rows, type_field};
-use super::purchase_dates::describe_performance;
+use super::performance_text::describe_performance;
 use crate::web::visit::PageContext;
 
 /// A performance, a package or a card in `checkout_choices.html`.

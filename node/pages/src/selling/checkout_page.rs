@@ -27,7 +27,7 @@ use super::checkout_lines::{DonationView, LineView, hold_lines};
 use super::checkout_repeats::RepeatedChoice;
 use super::exchange_review::ExchangeReview;
 use super::order_summary::OrderSummary;
-use super::purchase_dates::{describe_performance, merge_terms};
+use super::performance_text::{describe_performance, merge_terms};
 use crate::selling::card_shop::card_shop_path;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;

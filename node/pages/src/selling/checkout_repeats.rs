@@ -8,7 +8,7 @@ use marquee_texts::Texts;
 
 use super::basket::{Basket, BasketLine, format_holds};
 use super::checkout_form::CheckoutForm;
-use super::purchase_dates::describe_performance;
+use super::performance_text::describe_performance;
 use crate::web::visit::PageContext;
 
 /// One question in `checkout_notices.html`.

@@ -30,7 +30,7 @@ pub mod legal;
 pub(crate) mod order_summary;
 pub(crate) mod packages;
 mod payment_notices;
-pub(crate) mod purchase_dates;
+pub(crate) mod performance_text;
 pub(crate) mod remembered_bookings;
 pub(crate) mod seat_selection;
 pub(crate) mod ticket;

@@ -21,13 +21,7 @@ pub(crate) struct SummaryRow {
 }
 
 impl OrderSummary {
-    /// Summarizes an order as it was placed, before any refund.
-    pub(crate) fn for_order(texts: Texts, order: &Order, descriptions: &[TaxDescription]) -> Self {
-        Self::new(texts, order.lines(), order.total, order.currency, descriptions)
-            .with_cards(texts, order.is_card_sale())
-    }
-
-    /// Like [`for_order`](Self::for_order), for orders that were paid together.
+    /// Summarizes orders that were paid together as they were placed, before any refund.
     pub(crate) fn for_orders(
         texts: Texts,
         orders: &[Order],
@@ -36,7 +30,7 @@ impl OrderSummary {
     ) -> Self {
         let lines: Vec<OrderLine> = orders.iter().flat_map(Order::lines).cloned().collect();
         Self::new(texts, &lines, orders.iter().map(|order| order.total).sum(), currency, descriptions)
-            .with_cards(texts, orders.iter().any(Order::is_card_sale))
+            .with_cards(texts, orders.iter().any(|order| !order.kind().is_admission()))
     }
 
     /// Summarizes an order as it was placed, and marks the extras that were refunded without the tickets.
@@ -46,7 +40,7 @@ impl OrderSummary {
         descriptions: &[TaxDescription],
     ) -> Self {
         let order = purchase.order();
-        let mut summary = Self::for_order(texts, order, descriptions);
+        let mut summary = Self::for_orders(texts, std::slice::from_ref(order), order.currency, descriptions);
         let Some(account) = purchase.account() else { return summary };
         // The extras are the last rows.
         let extras = order.lines().iter().enumerate().filter(|(_index, line)| line.ticket().is_none());

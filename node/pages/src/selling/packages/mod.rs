@@ -14,7 +14,7 @@ use marquee_ledger::pricing::{FeeScope, SaleKind};
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_texts::Texts;
 
-use super::purchase_dates::describe_performance;
+use super::performance_text::describe_performance;
 use crate::web::visit::PageContext;
 
 /// A public package with its catalog data.
