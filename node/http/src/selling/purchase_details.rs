@@ -147,10 +147,8 @@ impl PurchaseDetails {
         records: &RemoteRecords,
         is_visible: &dyn Fn(&Order) -> bool,
     ) -> Result<Self, Problem> {
-        let purchase = records.purchase(&app.selling, order)?;
-        let mut orders = purchase.map(|purchase| purchase.orders).unwrap_or_default();
-        orders.retain(|other| other.id != order.id && is_visible(other));
-        orders.push(order.clone());
+        let mut orders = app.selling.purchase_orders(order, records)?;
+        orders.retain(|other| other.id == order.id || is_visible(other));
         Self::new(app, texts, orders)
     }
 

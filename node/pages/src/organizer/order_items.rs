@@ -142,7 +142,7 @@ impl ItemSection {
             total: money(order.total),
             unpaid: (has_unpaid_invoice(order) && !payment_scope(purchase, item).is_empty())
                 .then(|| money(order.receivable())),
-            exchanges: ExchangeLink::list(page_context, order, |other, _is_newer| {
+            exchanges: ExchangeLink::list(page_context, order, |other| {
                 purchase.item(other).map(|_item| format!("#item-{other}"))
             }),
             door_note: note.text,

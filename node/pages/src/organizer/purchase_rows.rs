@@ -12,6 +12,7 @@ use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::selling::order_lists::GROUP_TIMEOUT;
 use marquee_services::selling::order_view::OrderView;
+use marquee_services::selling::purchases::current_total;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
@@ -130,16 +131,4 @@ fn ticket_count(orders: &[Order]) -> usize {
         0 => orders.iter().filter(|order| order.replacement().is_none()).map(count).sum(),
         current => current,
     }
-}
-
-fn current_total(orders: &[Order]) -> i64 {
-    let total = |order: &Order| {
-        // Money moves between the orders of a purchase, so even one without a payment of its own has revenue.
-        if orders.len() > 1 && matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled) {
-            order.net_revenue()
-        } else {
-            OrderView::new(order).current_total
-        }
-    };
-    orders.iter().map(total).sum()
 }

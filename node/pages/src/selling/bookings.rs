@@ -13,8 +13,8 @@ use marquee_ledger::order::TicketStatus;
 use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_lists::{GROUP_TIMEOUT, OrderFilter, OrderPage};
-use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::orders::OrderWithReceipt;
+use marquee_services::selling::purchases::current_total;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_texts::FormattedTime;
@@ -136,11 +136,11 @@ impl BookingCard {
     /// Returns `None` if this node knows none of the performances.
     fn from_purchase(page_context: &PageContext, orders: Vec<Order>) -> Option<Self> {
         let texts = page_context.texts();
+        let total = current_total(&orders);
         let purchase = PurchaseDetails::new(&page_context.app, texts, orders).ok()?;
         let shown = filing_item(&purchase);
         let alike: Vec<&PurchaseItem> =
             purchase.items.iter().filter(|item| item.date.is_some() && item.state == shown.state).collect();
-        let total = purchase.items.iter().map(|item| OrderView::new(&item.order).current_total).sum();
         Some(Self {
             href: format!("/bookings/{}", purchase.id),
             title: purchase.title.clone(),

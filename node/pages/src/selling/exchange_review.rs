@@ -140,12 +140,11 @@ impl TicketGroup {
 }
 
 impl ExchangeLink {
-    /// Lists the booking that `order` replaces and those that replace its tickets. `href` receives a booking and
-    /// whether it is the newer one.
+    /// Lists the booking that `order` replaces and those that replace its tickets. `href` returns the link to each.
     pub(crate) fn list(
         page_context: &PageContext,
         order: &Order,
-        href: impl Fn(OrderId, bool) -> Option<String>,
+        href: impl Fn(OrderId) -> Option<String>,
     ) -> Vec<Self> {
         let texts = page_context.texts();
         let older = order.completed_replacement().map(|replaced| (replaced.order, replaced.credit, false));
@@ -163,7 +162,7 @@ impl ExchangeLink {
                     label: texts.with(moved, "number", &number),
                     amount: texts.money(credit, order.currency),
                 },
-                href: href(id, is_newer),
+                href: href(id),
                 label: texts.t(label).into_owned(),
             }
         };

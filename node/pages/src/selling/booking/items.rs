@@ -181,7 +181,7 @@ impl ItemView {
             exchange_deadline: (can_exchange && item.kind.is_in_package())
                 .then(|| context.time(order.cancel_until_ms).text),
             policy: has_tickets.then(|| context.refund_terms()),
-            exchanges: ExchangeLink::list(page_context, order, |id, _is_newer| context.exchange_link(id)),
+            exchanges: ExchangeLink::list(page_context, order, |id| context.exchange_link(id)),
         })
     }
 }
