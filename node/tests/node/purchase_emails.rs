@@ -140,6 +140,18 @@ async fn a_change_names_its_date_and_a_resend_has_the_current_tickets() {
     let resent = resent().unwrap();
     assert_counts(&resent.text, &[("Medea", 1), ("Proof", 1), ("Seats on this date", 1), ("row B", 1)]);
     assert_eq!(resent.html.matches("src=\"data:image/png").count(), 2, "the series and the exchanged date");
+
+    let to = BUYER.parse().unwrap();
+    let lookup = MessageDraft {
+        id: MessageId::from_cause(&to, &[b"lookup"]),
+        to,
+        account: None,
+        language: "en".to_owned(),
+        about: MessageSubject::Bookings,
+        performance: None,
+    };
+    queue_messages(&show.house.app.replica, vec![lookup]).await.unwrap();
+    assert_counts(&wait_for_email(&catcher, BUYER, "Your bookings").await, &[("Fridays, ", 1), ("?key=", 1)]);
     show.close().await;
 }
 

@@ -138,7 +138,7 @@ pub(super) fn format_item(texts: Texts, item: &PurchaseItem) -> String {
 }
 
 /// Formats the start with its year, because an e-mail may be read much later.
-fn format_date(texts: Texts, item: &PurchaseItem) -> Option<String> {
+pub(super) fn format_date(texts: Texts, item: &PurchaseItem) -> Option<String> {
     Some(format_start(texts, item.date.as_ref()?.starts_at_ms, &item.performance.zone, 0).text)
 }
 

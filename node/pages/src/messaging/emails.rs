@@ -10,7 +10,7 @@ use marquee_cluster::queries::order_records::{OrderRecords, OrderRecordsQuery};
 use marquee_cluster::queries::orders::OrdersByIdQuery;
 use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::Failure;
-use marquee_http::api::start_text::format_start;
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::{App, Problem, kinds, selling::guest_tokens};
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::{BookingNumber, ConversationId, Money, Order, OrderId, PerformanceId, RequestKey};
@@ -35,7 +35,7 @@ use marquee_state::support::Author;
 use marquee_texts::{Language, Texts};
 
 use crate::messaging::email_branding::EmailBranding;
-use crate::messaging::email_dates::EmailDates;
+use crate::messaging::email_dates::{EmailDates, format_date, format_item};
 use crate::messaging::embedded_tickets::EmbeddedTicket;
 use crate::messaging::payment_link::compose_payment_link;
 use crate::messaging::receipt::{EmailArtwork, EmailReceipt};
@@ -419,7 +419,8 @@ impl MessageComposer {
         let has_older = orders.len() > LISTED_BOOKINGS_MAX;
         orders.truncate(LISTED_BOOKINGS_MAX);
         // A transfer recipient gets only the ticket's link. The order's link is for the buyer.
-        let facts = orders.iter().flat_map(|order| self.booking_links(texts, order, &message.draft.to));
+        let facts =
+            orders.iter().flat_map(|order| self.booking_links(texts, order, &orders, &message.draft.to));
         let mut facts: Vec<EmailListItem> = facts.collect();
         let has_more = has_older || facts.len() > BOOKING_LINKS_MAX;
         facts.truncate(BOOKING_LINKS_MAX);
@@ -477,19 +478,35 @@ impl MessageComposer {
         }))
     }
 
-    /// Returns the links that the recipient `to` may receive: the booking if they bought it, and each ticket
-    /// that was transferred to them.
-    fn booking_links(&self, texts: Texts, order: &Order, to: &EmailAddress) -> Vec<EmailListItem> {
-        let Some(showing) = self.0.selling.performance_details_or_draft(order.performance) else {
-            return Vec::new();
-        };
-        let when = format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0);
-        let words = format!("{}, {}", showing.event.facts.title, when.text);
-        let bought = has_email(&order.buyer, to).then(|| self.booking_url(order));
-        let given =
-            tickets_transferred_to(order, to).map(|(index, _gift)| self.transferred_ticket_url(order, index));
-        let pages = bought.into_iter().chain(given.flatten());
-        pages.map(|page| EmailListItem { words: words.clone(), link: Some(page) }).collect()
+    /// Returns the links to `order` that the recipient `to` may receive: its purchase if they bought it, unless the link
+    /// of an older one of the `listed` orders opens it, and each ticket that was transferred to them.
+    fn booking_links(
+        &self,
+        texts: Texts,
+        order: &Order,
+        listed: &[Order],
+        to: &EmailAddress,
+    ) -> Vec<EmailListItem> {
+        let describe = |orders: Vec<Order>| PurchaseDetails::new(&self.0, texts, orders).ok();
+        let mut bought = listed.to_vec();
+        bought.retain(|other| other.purchase_id() == order.purchase_id() && has_email(&other.buyer, to));
+        let is_covered = bought.iter().any(|link| link.id < order.id && self.link_opens(link, order));
+        let mut links = Vec::new();
+        bought.retain(|other| self.link_opens(order, other));
+        if has_email(&order.buyer, to)
+            && !is_covered
+            && let Some(purchase) = describe(bought)
+        {
+            let date = format_date(texts, purchase.leading_item());
+            let words = std::iter::once(purchase.title).chain(date).collect::<Vec<_>>().join(", ");
+            links.push(EmailListItem { words, link: Some(self.booking_url(order)) });
+        }
+        for (index, _gift) in tickets_transferred_to(order, to) {
+            let Some(own) = describe(vec![order.clone()]) else { break };
+            let words = format_item(texts, own.leading_item());
+            links.push(EmailListItem { words, link: self.transferred_ticket_url(order, index) });
+        }
+        links
     }
 }
 

@@ -141,12 +141,14 @@ impl MessageComposer {
         });
         let mut orders: Vec<&Order> = others.chain([order]).collect();
         orders.sort_by_key(|order| order.id);
-        let opens = |link: &Order, other: &Order| {
-            let caller = buyer_credentials(link).within_purchase(std::slice::from_ref(link), other);
-            self.0.selling.order_role(other, &caller) == Some(OrderRole::Buyer)
-        };
-        let link = orders.iter().copied().find(|link| opens(link, order)).unwrap_or(order);
-        orders.into_iter().filter(|other| opens(link, other)).cloned().collect()
+        let link = orders.iter().copied().find(|link| self.link_opens(link, order)).unwrap_or(order);
+        orders.into_iter().filter(|other| self.link_opens(link, other)).cloned().collect()
+    }
+
+    /// Returns whether the buyer's link to one order also opens `other`, an order of the same purchase.
+    pub(super) fn link_opens(&self, link: &Order, other: &Order) -> bool {
+        let caller = buyer_credentials(link).within_purchase(std::slice::from_ref(link), other);
+        self.0.selling.order_role(other, &caller) == Some(OrderRole::Buyer)
     }
 
     /// Adds the refunds that the notice does not name. Returns `false` if another e-mail states its refund.
