@@ -1,4 +1,4 @@
-/** A clerk answers five calls, starting from the search box of the till or the back office. */
+/** A clerk answers calls, starting from the search box of the till or the back office. */
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
@@ -118,6 +118,34 @@ test("after a change of date, the first number leads to the current ticket and i
   await top().waitFor({ state: "detached" });
   await findAtDesk(current.number);
   await shows(desk.getByTestId("refund"), "$30.00");
+});
+
+test("a subscriber is one result, and the clerk refunds a later date", async () => {
+  const series = await organizer("POST", "/v1/packages", {
+    name: "Weekend", performance_ids: [friday.id, saturday.id], prices: ["front", "rear"].map((category) => ({ category, concession: "adult", amount: 5000 })),
+  });
+  const guest = api(node.url);
+  const { holds } = await guest("POST", `/v1/packages/${series.id}/holds`, { performances: [{ performance_id: friday.id, selection: ONE_SEAT }] });
+  const { bookings: [, later] } = await guest("POST", "/v1/purchases", {
+    holds: holds.map(({ id, token }) => ({ hold_id: id, hold_token: token })), name: "Sam Sousa", email: "sam@example.org", payment: { method: "card_ok" },
+  });
+  await eventually("the season ticket is booked", async () => (await organizer("GET", `/v1/bookings/${later.id}`)).status === "booked");
+
+  await findAtTill("Sousa");
+  assert.equal(await till.getByTestId("found").getByRole("listitem").count(), 1);
+  await shows(top(), "Season ticket · 2 dates");
+  await press(top(), `Open ${later.number}`);
+  await shows(top().getByTestId("opened-item"), "Jan 3");
+  assert.deepEqual(await violations(till), []);
+  await press(top(), "Refund or exchange this date");
+  await press(till, "Refund $25.00 to the card");
+  await press(top(), "Refund $25.00 to the card");
+  await top().waitFor({ state: "detached" });
+
+  await findAtDesk(later.number);
+  await shows(desk.getByTestId("purchase-outline").locator(".."), "2 dates · 1 canceled");
+  assert.equal(await desk.getByTestId("purchase-item").last().getAttribute("data-id"), later.id);
+  assert.deepEqual(await violations(desk), []);
 });
 
 test("an add-on is refunded, and the ticket stays valid", async () => {

@@ -1,5 +1,6 @@
 //! The whole purchase of a booking, for counter staff.
 
+use marquee_ledger::commerce::{OwedRefund, owed_refunds};
 use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
 use marquee_texts::Texts;
 use serde::Serialize;
@@ -49,23 +50,26 @@ struct OfficePurchaseItem {
     state_text: String,
     /// Unpaid part of the booking's invoice, in minor units.
     invoice_due: i64,
+    /// Unpaid refunds for the booking, in minor units.
+    refund_owed: i64,
 }
 
 impl OfficePurchase {
     pub(super) fn new(texts: Texts, purchase: &PurchaseDetails) -> Self {
+        let owed = owed_refunds(&purchase.orders());
         Self {
             id: purchase.id,
             number: purchase.number().to_string(),
             title: purchase.title.clone(),
             outline: outline(texts, purchase),
             state_text: purchase.leading_item().state_text(texts).into_owned(),
-            items: purchase.items.iter().map(|item| OfficePurchaseItem::new(texts, item)).collect(),
+            items: purchase.items.iter().map(|item| OfficePurchaseItem::new(texts, item, &owed)).collect(),
         }
     }
 }
 
 impl OfficePurchaseItem {
-    fn new(texts: Texts, item: &PurchaseItem) -> Self {
+    fn new(texts: Texts, item: &PurchaseItem, owed: &[OwedRefund]) -> Self {
         let order = &item.order;
         Self {
             booking_id: order.id,
@@ -77,6 +81,11 @@ impl OfficePurchaseItem {
             has_ended: item.state.has_ended(),
             state_text: item.state_text(texts).into_owned(),
             invoice_due: if order.awaits_transfer() { 0 } else { order.receivable() },
+            refund_owed: owed
+                .iter()
+                .filter(|refund| refund.order == order.id)
+                .map(|refund| refund.amount)
+                .sum(),
         }
     }
 }

@@ -105,7 +105,7 @@
 /** @typedef {{suffix: string, currency: string, balance: number, visits: ?number}} CardBalance */
 /** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
 /** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
-/** @typedef {{seats: string[], has_ended: boolean, invoice_due: number} & Record<"booking_id" | "number" | "label" | "state_text", string>} PurchaseItem */
+/** @typedef {{seats: string[], has_ended: boolean, invoice_due: number, refund_owed: number} & Record<"booking_id" | "number" | "label" | "state_text", string>} PurchaseItem */
 /** @typedef {{isExchange?: boolean, online_refund?: number, gift_cards?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use marquee_http::selling::card_text::with_card_part;
-use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
+use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
 use marquee_http::{Problem, hashed_text};
+use marquee_ledger::commerce::owed_refunds;
 use marquee_ledger::order::{GatewayRefundState, PaymentStatus, RefundStatus};
 use marquee_ledger::rules::DisputeState;
 use marquee_ledger::{AccountId, Order};
@@ -22,7 +23,7 @@ use super::view_models::Badge;
 use crate::selling::booking::purchase_refunds;
 
 pub(super) struct MoneySection {
-    /// Each with its [scope](payment_scope).
+    /// Each with the item that it is for, or an empty text if it is for the whole purchase.
     pub(super) balances: Vec<(String, OpenBalance)>,
     pub(super) summary: PurchaseSummary,
     pub(super) payments: Vec<PaymentRow>,
@@ -63,14 +64,23 @@ impl MoneySection {
         let localizer = &organizer.localizer;
         let mut items: Vec<&PurchaseItem> = purchase.items.iter().collect();
         items.sort_by_key(|item| item.order.id);
+        let orders = purchase.orders();
+        let owed = owed_refunds(&orders);
         let mut balances = Vec::new();
         let mut payments = Vec::new();
         for item in items {
             let order = &item.order;
             let view = app.selling.purchase_view(order)?;
             let scope = payment_scope(purchase, item);
-            balances
-                .extend(open_balances(organizer, &view).into_iter().map(|balance| (scope.clone(), balance)));
+            for balance in open_balances(organizer, &view) {
+                // A shared payment holds the refunds of all its items.
+                let refund =
+                    owed.iter().find(|refund| refund.payer == order.id && Some(refund.id) == balance.refund);
+                let refunded = refund.and_then(|refund| purchase.item(refund.order));
+                let refunded =
+                    refunded.filter(|item| purchase.items.len() > 1 && item.state != ItemState::Failed);
+                balances.push((refunded.map_or_else(|| scope.clone(), PurchaseItem::label), balance));
+            }
             let is_reversible =
                 view.reversible_payment() > 0 && organizer.grant.has(Permission::SettleBalances);
             if order.payer_id() == order.id || purchase.item(order.payer_id()).is_none() {
@@ -86,7 +96,6 @@ impl MoneySection {
                 });
             }
         }
-        let orders = purchase.orders();
         let refunds = purchase_refunds(&orders).into_iter().map(|(payer, refund)| {
             let (status, failure) = refund_badge(localizer, payer, &refund.status);
             RefundRow {

@@ -93,6 +93,7 @@ impl PurchaseRow {
         let localizer = Localizer::new(page_context);
         let mut orders = others;
         orders.insert(0, order.clone());
+        let total = orders.iter().map(|order| OrderView::new(order).current_total).sum();
         let details = PurchaseDetails::new(&page_context.app, localizer.texts(), orders.clone()).ok();
         let purchase = details.as_ref();
         let leading = purchase.map(PurchaseDetails::leading_item);
@@ -114,7 +115,7 @@ impl PurchaseRow {
             },
             email: order.buyer.email.clone(),
             ticket_count: ticket_count(&orders),
-            total: localizer.format_money(current_total(&orders), order.currency),
+            total: localizer.format_money(total, order.currency),
             status: match purchase {
                 Some(purchase) => purchase_badge(&localizer, purchase),
                 None => order_badge(&localizer, order),
