@@ -26,7 +26,7 @@ use super::emails::{EmailContent, MessageComposer, buyer_credentials, ticket_att
 use super::order_emails::{OrderEmailContext, has_blocked_tickets, is_outdated};
 use super::remaining_dates::describe_remaining_dates;
 use super::split_refunds::{describe_other_refunds, is_stated_elsewhere};
-use crate::selling::checkout_page::selection_path;
+use crate::selling::basket::selection_path;
 use crate::selling::downloads::render_orders_calendar;
 
 /// Delay before a declined-payment e-mail, in milliseconds. The buyer may be about to pay another way.

@@ -6,12 +6,13 @@ use marquee_http::Problem;
 use marquee_ledger::basket::MAX_HOLDS;
 use marquee_ledger::command::Holder;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{Hold, HoldId, OrderId, OrderKind};
+use marquee_ledger::{Hold, HoldId, OrderId, OrderKind, PerformanceId};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::BasketItem;
 
-use super::basket_cookie::{BasketCookie, BasketEntry, basket_key, public_details};
+use super::basket_cookie::{BasketCookie, BasketEntry, basket_key};
+use super::card_shop::card_shop_path;
 use super::checkout_access::{HoldLookup, find_own_hold};
 use crate::web::visit::PageContext;
 
@@ -61,9 +62,20 @@ pub(crate) fn checkout_path(holds: &[HoldId]) -> String {
     }
 }
 
-/// Returns whether the details are those of a performance, and not of a gift card or pass.
-pub(super) fn has_date(details: &PerformanceDetails) -> bool {
-    !details.is_undated()
+/// Returns the URL path at which buyers choose a performance's tickets, or a card.
+pub(crate) fn selection_path(details: &PerformanceDetails) -> String {
+    if details.is_undated() {
+        card_shop_path(details.performance.venue)
+    } else {
+        format!("/performances/{}", details.performance.id)
+    }
+}
+
+/// Looks up a published performance or a card product. The id may come from a cookie, so drafts stay hidden.
+pub(super) fn public_details(page_context: &PageContext, id: PerformanceId) -> Option<PerformanceDetails> {
+    let selling = &page_context.app.selling;
+    let card_product = || selling.performance_details_or_draft(id).filter(PerformanceDetails::is_undated);
+    selling.performance_details(id).or_else(card_product)
 }
 
 pub(super) fn format_holds(holds: &[HoldId]) -> String {
@@ -228,10 +240,12 @@ impl Basket {
 
 impl BasketLine {
     fn new(id: HoldId, hold: Hold, details: PerformanceDetails, prefix: String) -> Self {
-        let kind = match (has_date(&details), hold.is_package()) {
-            (false, _) => OrderKind::GiftCardSale,
-            (true, true) => OrderKind::SeasonTicket,
-            (true, false) => OrderKind::Tickets,
+        let kind = if details.is_undated() {
+            OrderKind::GiftCardSale
+        } else if hold.is_package() {
+            OrderKind::SeasonTicket
+        } else {
+            OrderKind::Tickets
         };
         Self { id, hold, details, kind, prefix }
     }

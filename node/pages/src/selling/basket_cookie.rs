@@ -13,7 +13,7 @@ use marquee_http::web::cookies;
 use marquee_ledger::{HoldId, OrganizationId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 
-use super::basket::has_date;
+use super::basket::public_details;
 use super::performance_text::describe_performance;
 use crate::web::visit::{HELD_COOKIE_SECONDS, NavItem, PageContext, PageLayout, redirect_to};
 
@@ -83,13 +83,6 @@ pub(super) fn basket_links(page_context: &PageContext, entries: &[BasketEntry]) 
         }
     }
     links
-}
-
-/// Looks up a published performance or a card product. The id may come from a cookie, so drafts stay hidden.
-pub(super) fn public_details(page_context: &PageContext, id: PerformanceId) -> Option<PerformanceDetails> {
-    let selling = &page_context.app.selling;
-    let card_product = || selling.performance_details_or_draft(id).filter(|details| !has_date(details));
-    selling.performance_details(id).or_else(card_product)
 }
 
 impl BasketCookie {

@@ -15,13 +15,13 @@ use marquee_services::office::read_ledger;
 use marquee_services::selling::use_cases::{self, BasketItem, Contact, OrderInput};
 use serde::Deserialize;
 
-use super::basket::{Basket, BasketLookup, checkout_path, parse_holds};
+use super::basket::{Basket, BasketLookup, checkout_path, parse_holds, selection_path};
 use super::basket_cookie::BasketCookie;
 use super::checkout_access::{checkout_proof_cookie, grant_booking, previous_attempt, redirect_to_booking};
 use super::checkout_cards::remembered_cards;
 use super::checkout_choices::{apply_choices, refresh_prices, share_codes};
 use super::checkout_form::{CheckoutForm, Feedback};
-use super::checkout_page::{render_checkout, render_expired, selection_path};
+use super::checkout_page::{render_checkout, render_expired};
 use super::exchange_review::open_checkout;
 use crate::web::visit::{PageContext, PostedForm, redirect_to};
 

@@ -17,7 +17,7 @@ use marquee_texts::{FormattedTime, Language, Texts};
 use serde_json::{Value, json};
 
 use super::bank_transfer::BankTransferChoice;
-use super::basket::{Basket, BasketLine, format_holds, has_date};
+use super::basket::{Basket, BasketLine, format_holds, selection_path};
 use super::basket_cookie::{BasketCookie, BasketLink, basket_links};
 use super::checkout_cards::{CardsView, cards_cookie};
 use super::checkout_choices::can_change;
@@ -28,7 +28,6 @@ use super::checkout_repeats::RepeatedChoice;
 use super::exchange_review::ExchangeReview;
 use super::order_summary::OrderSummary;
 use super::performance_text::{describe_performance, merge_terms};
-use crate::selling::card_shop::card_shop_path;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;
 use crate::web::visit::{NavItem, PageContext, PageLayout, random_token};
@@ -136,11 +135,12 @@ struct LostLine {
 
 impl LostLine {
     fn new(page_context: &PageContext, details: &PerformanceDetails) -> Self {
+        let published = page_context.app.selling.performance_details(details.performance.id);
         Self {
             name: describe_performance(page_context.texts(), details, page_context.app.now_ms()),
             venue: format_venue(details),
             href: format!("{}#again", selection_path(details)),
-            event_href: has_date(details).then(|| page_context.event_href(&details.event)),
+            event_href: published.map(|published| page_context.event_href(&published.event)),
         }
     }
 }
@@ -185,15 +185,6 @@ pub(super) fn render_expired(
         .headers_mut()
         .extend(BasketCookie::remove(page_context, &holds).map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
-}
-
-/// Returns the URL path at which buyers choose a performance's tickets, or a card.
-pub(crate) fn selection_path(details: &PerformanceDetails) -> String {
-    if has_date(details) {
-        format!("/performances/{}", details.performance.id)
-    } else {
-        card_shop_path(details.performance.venue)
-    }
 }
 
 /// Relaxes the security headers so that the gateway's form can load, open a wallet popup, and see the shop's

@@ -16,8 +16,8 @@ use marquee_services::office::read_ledger;
 use marquee_services::selling::permissions::OrderRole;
 use marquee_texts::Texts;
 
+use crate::selling::basket::selection_path;
 use crate::selling::booking::{StatusBadge, translate_reason};
-use crate::selling::checkout_page::selection_path;
 use crate::web::visit::PageContext;
 
 /// An explanation shown in addition to the booking's status.
