@@ -1,7 +1,7 @@
 //! Localized display text for seats, halls and refund policies, used on pages and in print.
 
-use marquee_ledger::Order;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::{Order, OrderKind};
 use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::{HallMap, SeatLabel};
 use marquee_services::selling::{LegalSeller, PerformanceDetails};
@@ -136,7 +136,7 @@ pub fn format_order_refund_terms(
     when: impl Fn(u64) -> FormattedTime,
     now_ms: u64,
 ) -> String {
-    if order.is_card_sale() {
+    if order.kind() == OrderKind::GiftCardSale {
         return texts.t("card-sale-refund-terms").into_owned();
     }
     if now_ms < order.whole_until_ms {

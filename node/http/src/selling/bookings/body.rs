@@ -5,7 +5,7 @@ use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::order::{Order, OrderAction, PaymentStatus, Ticket};
 use marquee_ledger::purchase::PurchaseRecord;
 use marquee_ledger::terms::RefundPolicy;
-use marquee_ledger::{AccountId, BookingNumber, EventId, OrderId, PerformanceId, TicketId};
+use marquee_ledger::{AccountId, BookingNumber, EventId, OrderId, OrderKind, PerformanceId, TicketId};
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::order_view::{OrderView, refund_status_name};
@@ -394,7 +394,7 @@ impl<'a> OrderRenderer<'a> {
             event_id: order.event,
             event_title: event.facts.title.clone(),
             venue_name: venue.facts.name.clone(),
-            card_product_id: order.is_card_sale().then(|| order.performance.to_string()),
+            card_product_id: (order.kind() == OrderKind::GiftCardSale).then(|| order.performance.to_string()),
             starts_at: format_timestamp(starts_at_ms),
             local_starts_at: format_local_time(starts_at_ms, zone),
             placed_at: format_timestamp(order.placed_at_ms),
@@ -426,7 +426,7 @@ impl<'a> OrderRenderer<'a> {
             remarks: if is_for_seller { render_remarks(order) } else { Vec::new() },
             history,
             refund_policy: render_refund_policy(order.refund_policy),
-            cancel_until: format_timestamp(if order.is_card_sale() {
+            cancel_until: format_timestamp(if order.kind() == OrderKind::GiftCardSale {
                 order.placed_at_ms
             } else {
                 order.cancel_until_ms

@@ -3,7 +3,7 @@
 use marquee_ledger::commerce::{Item, OrderAccount, Purchase};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::purchase::PurchaseRecord;
-use marquee_ledger::{BookingNumber, Currency, Order, OrderId, PerformanceId, TicketId};
+use marquee_ledger::{BookingNumber, Currency, Order, OrderId, OrderKind, PerformanceId, TicketId};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -175,7 +175,7 @@ fn render_lines(order: &Order, account: &OrderAccount) -> Vec<PurchaseLineBody> 
         kind: if line.item == Item::StoredValue { "ticket" } else { line.item.name() },
         gift_card_id: line
             .ticket
-            .filter(|_ticket| order.is_card_sale())
+            .filter(|_ticket| order.kind() == OrderKind::GiftCardSale)
             .map(|ticket| CardId::sold_as(order.id.ticket(ticket)).to_string()),
         name: order.lines().get(index).map_or_else(String::new, |ordered| ordered.name.clone()),
         ticket_id: line.ticket.map(|ticket| order.id.ticket(ticket)),
