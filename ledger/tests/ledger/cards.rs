@@ -360,7 +360,7 @@ fn a_rest_below_the_minimum_after_a_pass_is_waived() {
     let fee = fee(FeeScope::Ticket, 30, "0");
     let rules = Some(Arc::new(SalesRules { fees: vec![fee], ..SalesRules::default() }));
     let terms = Terms { rules, ..fixture::default_terms() };
-    shop.apply(Command::AmendPerformance { performance: PERFORMANCE, terms }).unwrap();
+    shop.apply(Command::AmendPerformance { performance: PERFORMANCE, terms, keeps_kinds: true }).unwrap();
     // Each visit leaves the fee and a surcharge of 0.10.
     let mut terms = worth(8_000);
     let mut pass_terms = PassTerms::new(800, 9);
