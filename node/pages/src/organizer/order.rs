@@ -13,6 +13,7 @@ use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
 use marquee_services::office::door;
+use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
@@ -117,6 +118,13 @@ pub(super) async fn show_order(
     // A guest's link shows the ticket codes and can cancel the order. Card codes are for the buyer alone.
     let shows_link = can_edit
         && app.selling.purchase_view(order)?.orders().iter().all(|other| other.kind().is_admission());
+    // The orders of a checkout share a link, but an exchange has its own.
+    let is_current = |other: &&Order| other.buyer == order.buyer && !OrderView::new(other).is_exchanged;
+    let linked = orders.iter().find(is_current).unwrap_or(order);
+    for (section, item) in items.iter_mut().zip(&purchase.items) {
+        let has_own_link = shows_link && item.order.secret != linked.secret && !item.state.has_ended();
+        section.link = has_own_link.then(|| booking_url(&organizer, &item.order, &storefront));
+    }
     let mut documents = DocumentsSection::load(&organizer.page_context, order, organizer.order_path(id))?;
     if let Some(section) = documents.as_mut().filter(|_section| items.len() > 1) {
         section.covers = purchase.item(id).map(PurchaseItem::label);
@@ -152,7 +160,7 @@ pub(super) async fn show_order(
         buyer_href: changeable
             .filter(|_order| can_edit)
             .map(|order| format!("{}/buyer", organizer.order_path(order.id))),
-        link: if shows_link { booking_url(&organizer, order, &storefront) } else { String::new() },
+        link: if shows_link { booking_url(&organizer, linked, &storefront) } else { String::new() },
         items,
     };
     organizer.page_context.render(&page)

@@ -53,6 +53,8 @@ pub(super) struct ItemSection {
     pub(super) can_exchange: bool,
     pub(super) can_transfer: bool,
     pub(super) can_correct_answers: bool,
+    /// The buyer's link to the item, if it differs from that of the purchase.
+    pub(super) link: Option<String>,
     pub(super) attendance: Vec<TicketAttendance>,
     pub(super) answer_changes: Vec<AnswerChange>,
 }
@@ -166,6 +168,7 @@ impl ItemSection {
             can_correct_answers: can_edit
                 && page_context.app.replica.feature_level() >= levels::ANSWER_CORRECTIONS
                 && !order.correctable_questions(&details.performance.rules().questions).is_empty(),
+            link: None,
             attendance,
             answer_changes,
         })

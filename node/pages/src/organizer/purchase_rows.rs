@@ -93,13 +93,12 @@ impl PurchaseRow {
         let localizer = Localizer::new(page_context);
         let mut orders = others;
         orders.insert(0, order.clone());
-        let total = orders.iter().map(|order| OrderView::new(order).current_total).sum();
         let details = PurchaseDetails::new(&page_context.app, localizer.texts(), orders.clone()).ok();
         let purchase = details.as_ref();
         let leading = purchase.map(PurchaseDetails::leading_item);
         let zone = leading.map_or(TimeZone::UTC, |item| item.performance.zone.clone());
         Self {
-            id: leading.map_or(order.id, |item| item.order.id),
+            id: leading.filter(|item| item.order.buyer == order.buyer).map_or(order.id, |item| item.order.id),
             number: purchase.map_or(order.id, |purchase| purchase.id).into(),
             title: purchase.map(|purchase| purchase.title.clone()).unwrap_or_default(),
             outline: purchase.map(|purchase| outline(localizer.texts(), purchase)).unwrap_or_default(),
@@ -115,7 +114,7 @@ impl PurchaseRow {
             },
             email: order.buyer.email.clone(),
             ticket_count: ticket_count(&orders),
-            total: localizer.format_money(total, order.currency),
+            total: localizer.format_money(current_total(&orders), order.currency),
             status: match purchase {
                 Some(purchase) => purchase_badge(&localizer, purchase),
                 None => order_badge(&localizer, order),

@@ -7,6 +7,7 @@ use axum::extract::Path;
 use axum::response::Response;
 use marquee_http::api::display_text::{format_order_refund_terms, format_venue};
 use marquee_http::extract::{Id, Query};
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{Order, OrderId};
 use marquee_services::search::help::{HelpArticle, TranslatedParagraph, VENUES_PATH, search_articles};
@@ -209,9 +210,10 @@ async fn load_upcoming_bookings(page_context: &PageContext) -> Option<(Vec<Booki
 impl BookingSummary {
     fn new(page_context: &PageContext, order: &Order) -> Option<Self> {
         let (texts, now_ms) = (page_context.texts(), page_context.app.now_ms());
-        let showing = page_context.app.selling.performance_details_or_draft(order.performance)?;
-        let starts_at_ms = showing.performance.schedule.starts_at_ms;
-        if order.is_card_sale() || starts_at_ms.saturating_add(PAST_BOOKING_GRACE_MS) < now_ms {
+        let item = PurchaseDetails::new(&page_context.app, texts, vec![order.clone()]).ok()?.items.pop()?;
+        let showing = item.performance;
+        let starts_at_ms = item.date?.starts_at_ms;
+        if starts_at_ms.saturating_add(PAST_BOOKING_GRACE_MS) < now_ms {
             return None;
         }
         let when = |at_ms| texts.format_time(at_ms, &showing.zone, now_ms);
@@ -224,7 +226,9 @@ impl BookingSummary {
             venue: format_venue(&showing),
             status: order_status_badge(texts, order),
             has_tickets,
-            can_cancel: !order.cancellable_by_buyer(&[], now_ms).is_empty(),
+            // A season ticket is refunded only after its performance was rescheduled.
+            can_cancel: !order.cancellable_by_buyer(&[], now_ms).is_empty()
+                && (!item.kind.is_in_package() || now_ms < order.whole_until_ms),
             moved: moved_from_ms.map(|from_ms| texts.with("moved-from", "before", when(from_ms).text)),
             policy: format_order_refund_terms(texts, order, when, now_ms),
         })

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use marquee_cluster::queries::order_records::has_purchase_record;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{AccountId, Order, OrderId};
 
 use super::SalesService;
@@ -88,13 +87,5 @@ pub fn is_unfinished_exchange(order: &Order) -> bool {
 /// Returns the total of a purchase's orders after refunds, or their price while they are unpaid.
 #[must_use]
 pub fn current_total(orders: &[Order]) -> i64 {
-    let total = |order: &Order| {
-        // Money moves between the orders of a purchase, so even one without a payment of its own has revenue.
-        if orders.len() > 1 && matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled) {
-            order.net_revenue()
-        } else {
-            OrderView::new(order).current_total
-        }
-    };
-    orders.iter().map(total).sum()
+    orders.iter().map(|order| OrderView::new(order).current_total).sum()
 }
