@@ -337,7 +337,8 @@ async fn one_bank_transfer_is_requested_and_withdrawn_for_the_whole_basket() {
     assert_eq!(Box::pin(verify_email(&mut browser, &proof)).await.status, 303);
 
     let rules = json!({"pay_later": {"days": 7, "max_tickets": 4, "instructions": "IBAN DE00"}});
-    add(&mut browser, &add_play(&show, "Hamlet", 1, rules.clone()).await, ONE_SEAT).await;
+    let hamlet = add_play(&show, "Hamlet", 1, rules.clone()).await;
+    add(&mut browser, &hamlet, ONE_SEAT).await;
     let seats = add_play(&show, "Medea", 2, rules).await;
     let (medea, page) = add(&mut browser, &seats, ONE_SEAT).await;
     assert_eq!(count(&page, "pay-later"), 1);
@@ -358,9 +359,6 @@ async fn one_bank_transfer_is_requested_and_withdrawn_for_the_whole_basket() {
         wait_for_email(&catcher, "ada@example.com", "Please pay by bank transfer: Hamlet and 1 more").await;
     assert!(email.contains("$90.00") && email.contains("Medea"), "{email}");
 
-    let preview = organizer_browser(&show.house).get(&format!("/organizer{seats}/cancellation")).await;
-    assert_shows(&preview, 200, &["1 unpaid purchase by bank transfer includes other performances"]);
-
     let member = app.selling.find_hold(medea).unwrap().unwrap().order.unwrap();
     let path = format!("/v1/bookings/{member}/cancellation");
     let ada = [("authorization", bearer.as_str())];
@@ -368,6 +366,29 @@ async fn one_bank_transfer_is_requested_and_withdrawn_for_the_whole_basket() {
     assert!(app.selling.find_hold(medea).unwrap().is_some());
     assert_eq!(show.post(&path, &ada, &json!({"whole_basket": true})).await.json()["status"], "declined");
     assert_shows(&browser.follow(&ordered).await, 200, &["data-status=\"declined\""]);
+
+    // Canceling the later performance ends a second transfer.
+    add(&mut browser, &hamlet, ONE_SEAT).await;
+    let (medea, page) = add(&mut browser, &seats, ONE_SEAT).await;
+    let holds = field_value(&page, "holds");
+    submit(&mut browser, &page, &format!("/checkout/{medea}"), &[("holds", &holds), ("pay_later", "yes")])
+        .await;
+    let mut seller = organizer_browser(&show.house);
+    let action = format!("/organizer{seats}/cancellation");
+    let preview = seller.get(&action).await;
+    assert_shows(&preview, 200, &["1 unpaid purchase by bank transfer includes other performances"]);
+    let version = field_value(&preview, "version");
+    seller.submit(&preview, &action, &[("version", &version), ("reason", "Illness")]).await;
+    let explained = async {
+        loop {
+            if let Some(email) = catcher.messages().into_iter().find(|email| email.text.contains("Illness")) {
+                break email.text;
+            }
+            tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+        }
+    };
+    let email = tokio::time::timeout(std::time::Duration::from_secs(30), explained).await.unwrap();
+    assert!(email.contains("Performance canceled") && email.contains("order those again"), "{email}");
     show.close().await;
 }
 

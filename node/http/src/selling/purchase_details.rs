@@ -287,6 +287,10 @@ impl PurchaseItem {
             ItemState::Unpaid => "order-awaiting-payment",
             ItemState::Past => "purchase-item-past",
             ItemState::Failed if self.order.status == OrderStatus::Unfulfilled => "order-unfulfilled",
+            ItemState::Failed if self.performance.performance.status == PerformanceStatus::Cancelled => {
+                "purchase-item-performance-canceled"
+            }
+            ItemState::Failed if self.order.has_missed_transfer() => "bank-transfer-ended",
             ItemState::Failed => "order-declined",
             ItemState::PerformanceCanceled => "purchase-item-performance-canceled",
             ItemState::Canceled => "order-cancelled",

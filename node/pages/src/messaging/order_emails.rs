@@ -105,7 +105,12 @@ impl OrderEmailContext<'_> {
 
     fn paragraphs(&self, notice: OrderNotice) -> Vec<String> {
         let Self { texts, order, bank, .. } = *self;
-        let showing = &self.about.leading_item().performance;
+        // Canceling any of its performances ends an unpaid basket.
+        let canceled = self.about.items.iter().find(|item| {
+            notice == OrderNotice::Expired
+                && item.performance.performance.status == PerformanceStatus::Cancelled
+        });
+        let showing = &canceled.unwrap_or_else(|| self.about.leading_item()).performance;
         let now_ms = self.app.now_ms();
         let when = |at_ms| texts.format_time(at_ms, &showing.zone, 0);
         let translate = |key: &str| self.translate(key);
