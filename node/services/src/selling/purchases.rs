@@ -13,13 +13,13 @@ use super::order_view::OrderView;
 use super::remote_records::RemoteRecords;
 
 impl SalesService {
-    /// Returns `order` and the other orders of its purchase except unfinished exchanges, oldest first.
+    /// Returns `order` and the other orders of its purchase, oldest first.
     ///
     /// # Errors
     /// If storage fails.
     pub fn purchase_orders(&self, order: &Order, records: &RemoteRecords) -> Result<Vec<Order>, Failure> {
         let mut orders = records.purchase(self, order)?.map(|purchase| purchase.orders).unwrap_or_default();
-        orders.retain(|other| other.id != order.id && !is_unfinished_exchange(other));
+        orders.retain(|other| other.id != order.id);
         orders.push(order.clone());
         orders.sort_by_key(|other| other.id);
         Ok(orders)
@@ -36,7 +36,7 @@ impl SalesService {
         let mut purchases = Vec::new();
         let mut linked = OrderPage::default();
         for stored in &page.orders {
-            if is_unfinished_exchange(&stored.order) || !seen.insert(stored.order.purchase_id()) {
+            if !seen.insert(stored.order.purchase_id()) {
                 continue;
             }
             if has_purchase_record(&stored.order) {
@@ -76,12 +76,6 @@ impl SalesService {
         purchases.sort_by_key(|orders| std::cmp::Reverse(orders.last().map(|newest| newest.id)));
         Ok(purchases)
     }
-}
-
-/// Returns whether an order is an exchange whose payment is outstanding or has failed. It has replaced no ticket.
-#[must_use]
-pub fn is_unfinished_exchange(order: &Order) -> bool {
-    order.replacement().is_some() && order.completed_replacement().is_none()
 }
 
 /// Returns the total of a purchase's orders after refunds, or their price while they are unpaid.

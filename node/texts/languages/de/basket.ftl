@@ -14,6 +14,7 @@ basket-lost = Nicht mehr in Ihrem Warenkorb
 basket-lost-words = Die Reservierung ist abgelaufen oder die Vorstellung wurde abgesagt. Es wurde nichts abgebucht, und der Rest bleibt für Sie reserviert.
 basket-bought-together = Außerdem in diesem Kauf
 booking-show-tickets = Tickets und Details
+booking-show-own-codes = Tickets mit eigenen Codes
 booking-show-cards = Code anzeigen
 booking-all-performances = Alle Vorstellungen:
 booking-performances = { $count ->

@@ -14,6 +14,7 @@ basket-lost = No longer in your basket
 basket-lost-words = The reservation has ended or the performance was canceled. You have not been charged, and the rest is still reserved for you.
 basket-bought-together = Also in this purchase
 booking-show-tickets = Tickets and details
+booking-show-own-codes = Tickets with their own codes
 booking-show-cards = Show the code
 booking-all-performances = All performances:
 booking-performances = { $count ->

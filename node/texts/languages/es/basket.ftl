@@ -14,6 +14,7 @@ basket-lost = Ya no está en su cesta
 basket-lost-words = La reserva ha caducado o la función se ha cancelado. No se le ha cobrado nada y el resto sigue reservado.
 basket-bought-together = También en esta compra
 booking-show-tickets = Entradas y detalles
+booking-show-own-codes = Entradas con sus propios códigos
 booking-show-cards = Mostrar el código
 booking-all-performances = Todas las funciones:
 booking-performances = { $count ->

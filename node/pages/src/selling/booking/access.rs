@@ -10,7 +10,6 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::{Order, OrderId};
 use marquee_services::selling::SalesService;
 use marquee_services::selling::permissions::{CallerCredentials, is_same_guest};
-use marquee_services::selling::purchases::is_unfinished_exchange;
 use marquee_services::selling::remote_records::RemoteRecords;
 
 use crate::web::visit::PageContext;
@@ -34,9 +33,7 @@ impl OpenedPurchase {
         let mut open = Vec::new();
         for order in &orders {
             let token = page_context.remembered.token_for(selling, visitor.token, &orders, order);
-            // Until an exchange is complete, its page is about its payment alone.
-            let is_listed = order.id == viewed.id || !is_unfinished_exchange(viewed);
-            if is_listed && selling.order_role(order, &CallerCredentials { token, ..visitor }).is_some() {
+            if selling.order_role(order, &CallerCredentials { token, ..visitor }).is_some() {
                 tokens.extend(token.map(|token| (order.id, token)));
                 open.push(order.clone());
             }

@@ -226,8 +226,10 @@ impl ItemContext<'_> {
             return has_tickets.then(|| Fold { label: texts.t("booking-show-cards"), is_open: false });
         }
         let has_series_code = tickets.iter().any(|ticket| ticket.is_series && ticket.qr.is_some());
+        let needs_own_code = self.codes.iter().any(|code| code.is_series)
+            && tickets.iter().any(|ticket| !ticket.is_series && ticket.qr.is_some());
         (items.len() > 1).then(|| Fold {
-            label: texts.t("booking-show-tickets"),
+            label: texts.t(if needs_own_code { "booking-show-own-codes" } else { "booking-show-tickets" }),
             is_open: self.item.state == ItemState::Valid && (self.is_viewed || has_series_code),
         })
     }
