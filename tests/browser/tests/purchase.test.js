@@ -149,7 +149,8 @@ test("a guest picks seats with the keyboard on the map, is declined, pays in two
   await page.getByTestId("best-available").getByLabel("Tickets").fill("1");
   await page.getByRole("button", { name: "Find the best seats" }).click();
   await page.locator("[data-continue]:visible").click();
-  await page.waitForURL("**/checkout/**");
+  await page.getByTestId("replace-choice").click();
+  await page.getByTestId("repeated-choice").waitFor({ state: "detached" });
   await page.getByLabel("E-mail", { exact: true }).fill("gail@example.org");
   await page.getByLabel("Name").fill("Gail Guest");
   await chooseCard(page, "card_two_step");
