@@ -23,7 +23,7 @@ mod view;
 
 pub use self::amount::Amount;
 pub(crate) use self::amount::spread;
-pub use self::owed_refunds::{OwedRefund, owed_refunds};
+pub use self::owed_refunds::{OwedRefund, granting_orders, owed_refunds};
 pub(crate) use self::payments::read_amount_due;
 pub use self::plan::{ChangeContext, Plan, PlannedRefund, PurchaseChange, plan};
 pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};

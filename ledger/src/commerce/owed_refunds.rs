@@ -83,8 +83,9 @@ impl Reader<'_> {
     }
 }
 
-/// Returns the order that granted each refund of `payer`.
-fn granting_orders(payer: &Order, orders: &[Order]) -> Vec<OrderId> {
+/// Returns the order that granted each refund of `payer`, given the `orders` of its purchase.
+#[must_use]
+pub fn granting_orders(payer: &Order, orders: &[Order]) -> Vec<OrderId> {
     let mut remarks = Vec::new();
     for order in orders {
         remarks.extend(order.drawn_refunds().map(|drawn| (drawn, order.id)));

@@ -6,7 +6,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_http::extract::{CanonicalUrl, Id};
-use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::purchase_summary::outline;
 use marquee_http::{Problem, selling::guest_tokens};
 use marquee_ledger::gateway_calls::GatewayCall;
@@ -48,8 +48,7 @@ struct OrderPage {
     is_paid_at_counter: bool,
     items: Vec<ItemSection>,
     money: MoneySection,
-    /// The invoices and receipts of the order in the URL.
-    documents: Option<DocumentsSection>,
+    documents: Vec<DocumentsSection>,
     /// Link to the venue's documents. `None` for support agents.
     documents_href: Option<String>,
     letters: Vec<EmailRow>,
@@ -125,10 +124,13 @@ pub(super) async fn show_order(
         let has_own_link = shows_link && item.order.secret != linked.secret && !item.state.has_ended();
         section.link = has_own_link.then(|| booking_url(&organizer, &item.order, &storefront));
     }
-    let mut documents = DocumentsSection::load(&organizer.page_context, order, organizer.order_path(id))?;
-    if let Some(section) = documents.as_mut().filter(|_section| items.len() > 1) {
-        section.covers = purchase.item(id).map(PurchaseItem::label);
-    }
+    let credentials = organizer.page_context.credentials();
+    let documents = DocumentsSection::list(
+        &organizer.page_context,
+        &purchase,
+        &|_id| credentials,
+        &organizer.order_path(id),
+    )?;
     let page = OrderPage {
         frame: organizer.order_page_layout(),
         trail: if items.len() > 1 {

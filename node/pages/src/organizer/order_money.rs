@@ -44,6 +44,8 @@ pub(super) struct PaymentRow {
 }
 
 pub(super) struct RefundRow {
+    /// Names the item that the refund is for, if the purchase has several.
+    pub(super) item: Option<String>,
     pub(super) amount: String,
     pub(super) reason: String,
     pub(super) at: FormattedTime,
@@ -96,9 +98,10 @@ impl MoneySection {
                 });
             }
         }
-        let refunds = purchase_refunds(&orders).into_iter().map(|(payer, refund)| {
+        let refunds = purchase_refunds(&orders, purchase).into_iter().map(|(payer, refund, item)| {
             let (status, failure) = refund_badge(localizer, payer, &refund.status);
             RefundRow {
+                item,
                 amount: localizer.format_money(refund.amount, payer.currency),
                 reason: hashed_text::display(&refund.reason),
                 at: localizer.format_time(refund.requested_at_ms, &purchase.leading_item().performance.zone),

@@ -8,9 +8,11 @@ use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::document_pdf::{document_title, format_issue_date};
 use marquee_http::selling::documents::{document_path, document_pdf_response};
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::documents::{Document, DocumentKind, WaitingInvoice};
 use marquee_ledger::{Order, OrderId};
+use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::use_cases;
 use marquee_state::levels;
 use marquee_state::organizations::Permission;
@@ -19,7 +21,7 @@ use serde::Deserialize;
 
 use crate::web::visit::{PageContext, PostedForm, redirect_to, safe_redirect_path};
 
-/// The data of `document_section.html`.
+/// The documents of one order. `document_section.html` takes a list of these as `documents`.
 pub(crate) struct DocumentsSection {
     pub(crate) links: Vec<DocumentLink>,
     /// Action URL of both forms.
@@ -61,10 +63,32 @@ pub(crate) struct DocumentForm {
 }
 
 impl DocumentsSection {
-    /// Returns `None` if the section would be empty. `back` is the path of the page.
-    pub(crate) fn load(
+    /// Returns the sections of a purchase's items that are not empty. `back` is the path of the page.
+    pub(crate) fn list(
+        page_context: &PageContext,
+        purchase: &PurchaseDetails,
+        credentials: &dyn Fn(OrderId) -> CallerCredentials,
+        back: &str,
+    ) -> Result<Vec<Self>, Problem> {
+        let mut sections = Vec::new();
+        for item in &purchase.items {
+            let section =
+                Self::load(page_context, &item.order, &credentials(item.order.id), back.to_owned())?;
+            let covers = (purchase.items.len() > 1).then(|| item.label());
+            sections.extend(section.map(|section| Self { covers, ..section }));
+        }
+        Ok(sections)
+    }
+
+    /// Returns whether the visitor can request a document.
+    pub(crate) const fn has_forms(&self) -> bool {
+        self.first_label.is_some() || self.address_label.is_some()
+    }
+
+    fn load(
         page_context: &PageContext,
         order: &Order,
+        credentials: &CallerCredentials,
         back: String,
     ) -> Result<Option<Self>, Problem> {
         let (app, texts) = (&page_context.app, page_context.texts());
@@ -74,9 +98,9 @@ impl DocumentsSection {
         let mut documents = app.selling.unconfirmed_documents(order.id)?;
         let is_first = documents.is_empty();
         let billed: i64 = documents.iter().map(Document::total).sum();
-        use_cases::retain_readable(app, order, &page_context.credentials(), &mut documents);
+        use_cases::retain_readable(app, order, credentials, &mut documents);
         let may_issue = order.can_have_documents()
-            && app.selling.order_role(order, &page_context.credentials()).is_some_and(|role| {
+            && app.selling.order_role(order, credentials).is_some_and(|role| {
                 app.authorize_seller(page_context.caller.caller(), Permission::Refund, order, role).is_ok()
             });
         let takes_address = may_issue && (is_first || billed > 0);
@@ -101,7 +125,7 @@ impl DocumentsSection {
             may_reissue: takes_address
                 && !is_first
                 && app.replica.feature_level() >= levels::TRANSACTIONS
-                && app.selling.may_manage_order(order, &page_context.credentials()),
+                && app.selling.may_manage_order(order, credentials),
         }))
     }
 }

@@ -2,9 +2,11 @@
 
 use marquee_http::Problem;
 use marquee_http::selling::card_text::with_card_part;
+use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 use marquee_http::selling::purchase_summary::{PurchaseSummary, till_payment_key};
 use marquee_ledger::Order;
-use marquee_ledger::order::{PaymentStatus, Refund};
+use marquee_ledger::commerce::granting_orders;
+use marquee_ledger::order::{PaymentStatus, Refund, RefundStatus};
 use marquee_texts::{FormattedTime, Texts};
 
 use super::access::OpenedPurchase;
@@ -21,7 +23,8 @@ pub(super) struct MoneySection {
     /// The checkout as it was placed.
     pub(super) summary: OrderSummary,
     pub(super) is_tax_recorded: bool,
-    pub(super) refunds: Vec<RefundView>,
+    /// Each with the name of its item.
+    pub(super) refunds: Vec<(RefundView, Option<String>)>,
     /// Every payment with the totals. `None` if that adds nothing to the checkout's payment.
     pub(super) history: Option<PurchaseSummary>,
 }
@@ -49,20 +52,32 @@ impl MoneySection {
             payment: describe_payment(texts, together.first().unwrap_or(order)),
             summary,
             is_tax_recorded: order.pricing.is_some(),
-            refunds: purchase_refunds(paid)
+            refunds: purchase_refunds(paid, &purchase.details)
                 .into_iter()
-                .filter_map(|(payer, refund)| refund_view(texts, payer, refund))
+                .filter_map(|(payer, refund, item)| Some((refund_view(texts, payer, refund)?, item)))
                 .collect(),
             history: has_history.then_some(history),
         })
     }
 }
 
-/// Returns the refunds of a purchase's orders, oldest first, each with the order whose payment it draws on.
-pub(crate) fn purchase_refunds(orders: &[Order]) -> Vec<(&Order, &Refund)> {
-    let mut refunds: Vec<_> =
-        orders.iter().flat_map(|payer| payer.refunds.iter().map(move |refund| (payer, refund))).collect();
-    refunds.sort_by_key(|(_payer, refund)| refund.requested_at_ms);
+/// Returns the refunds of a purchase's `orders`, oldest first. Each comes with the order whose payment it draws on, and
+/// with the name of the item that it is for, if `purchase` has several.
+pub(crate) fn purchase_refunds<'o>(
+    orders: &'o [Order],
+    purchase: &PurchaseDetails,
+) -> Vec<(&'o Order, &'o Refund, Option<String>)> {
+    let mut refunds = Vec::new();
+    for payer in orders.iter().filter(|payer| !payer.refunds.is_empty()) {
+        for (refund, order) in payer.refunds.iter().zip(granting_orders(payer, orders)) {
+            // A refund at the gateway, or of a failed checkout, is about the whole payment.
+            let is_for_item =
+                purchase.items.len() > 1 && !matches!(refund.status, RefundStatus::AtGateway { .. });
+            let item = purchase.item(order).filter(|item| is_for_item && item.state != ItemState::Failed);
+            refunds.push((payer, refund, item.map(PurchaseItem::label)));
+        }
+    }
+    refunds.sort_by_key(|(_payer, refund, _item)| refund.requested_at_ms);
     refunds
 }
 

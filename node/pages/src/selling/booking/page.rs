@@ -71,7 +71,7 @@ pub(super) struct BookingPage {
     number: String,
     seller: String,
     consent: Option<ConsentNotice>,
-    documents: Option<DocumentsSection>,
+    documents: Vec<DocumentsSection>,
 }
 
 impl BookingPage {
@@ -140,9 +140,7 @@ impl BookingPage {
             number: details.number().to_string(),
             seller: app.selling.legal_seller(&viewed.performance, Some(order)).name,
             consent: consent::build_notice(page_context, order, role, &viewed.performance),
-            documents: DocumentsSection::load(page_context, order, here.clone())?.map(|section| {
-                DocumentsSection { covers: (details.items.len() > 1).then(|| viewed.label()), ..section }
-            }),
+            documents: DocumentsSection::list(page_context, details, &|id| purchase.credentials(id), &here)?,
             here,
         })
     }

@@ -30,6 +30,8 @@ pub(super) struct TicketView {
     pub(super) qr: Option<String>,
     /// Whether the seat's barcode for a whole series admits in place of the ticket's own code.
     pub(super) is_series: bool,
+    /// States the performances to which the series barcode in `qr` admits.
+    pub(super) series_scope: Option<String>,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     pub(super) whose: Option<String>,
     /// The reason why the ticket does not admit, or why the buyer cannot cancel it.
@@ -51,6 +53,7 @@ impl TicketView {
         let render_qr: fn(&str) -> String = if is_next { render_qr_svg } else { render_qr_image };
         let tickets = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
             let code = codes.iter().find(|code| code.index == index && code.items.contains(position));
+            let shown = code.filter(|code| code.items[0] == *position);
             let base = format!("/bookings/{}/tickets/{index}", order.id);
             let passing =
                 TransferControls::new(page_context, credentials, order, (index, ticket), door, &base);
@@ -71,8 +74,9 @@ impl TicketView {
                 place: seat_details(texts, &hall, ticket.place.place),
                 kind: format_line_item(texts, &hall, &performance.sale, &ticket.place).kind,
                 price: texts.money(ticket.place.price, order.currency),
-                qr: code.filter(|code| code.items[0] == *position).map(|code| render_qr(&code.code)),
+                qr: shown.map(|code| render_qr(&code.code)),
                 is_series: code.is_some_and(|code| code.is_series),
+                series_scope: shown.filter(|code| code.is_series).map(|code| context.series_scope(code)),
                 whose: describe_recipient(texts, ticket, role).filter(|_whose| !shows_offer),
                 restriction,
                 passing: passing.map(|passing| TransferControls { covers: context.covers(), ..passing }),
