@@ -140,6 +140,7 @@ async fn a_change_names_its_date_and_a_resend_has_the_current_tickets() {
     let resent = resent().unwrap();
     assert_counts(&resent.text, &[("Medea", 1), ("Proof", 1), ("Seats on this date", 1), ("row B", 1)]);
     assert_eq!(resent.html.matches("src=\"data:image/png").count(), 2, "the series and the exchanged date");
+    assert!(resent.html.contains("except"), "the series code does not admit to the exchanged date");
 
     let to = BUYER.parse().unwrap();
     let lookup = MessageDraft {

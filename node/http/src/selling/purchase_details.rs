@@ -222,6 +222,21 @@ impl PurchaseDetails {
         Ok(self.tickets_with(app, &|order| caller.within_purchase(&orders, order), &series))
     }
 
+    /// States what a series barcode admits to, and names the season ticket's coming performances that it does not cover.
+    /// `covered` are the positions of its [items](PurchaseTicket::items).
+    #[must_use]
+    pub fn series_scope(&self, texts: Texts, covered: &[usize]) -> String {
+        let exceptions = self.items.iter().enumerate().filter(|(position, item)| {
+            item.state == ItemState::Valid && item.kind.is_in_package() && !covered.contains(position)
+        });
+        let exceptions: Vec<String> = exceptions.map(|(_position, item)| item.label()).collect();
+        if exceptions.is_empty() {
+            texts.t("season-code").into_owned()
+        } else {
+            texts.with("booking-series-code-except", "items", exceptions.join("; "))
+        }
+    }
+
     fn series_query(&self) -> Option<SeriesBarcodesQuery> {
         let in_packages = self.items.iter().filter(|item| item.kind.is_in_package());
         let orders: Vec<OrderId> = in_packages.map(|item| item.order.id).collect();

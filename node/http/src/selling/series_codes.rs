@@ -8,6 +8,7 @@ use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
+use super::purchase_details::PurchaseDetails;
 use super::ticket_pdf::build_ticket_sheet;
 use crate::{App, Problem};
 
@@ -71,7 +72,11 @@ impl SeriesCode {
             build_ticket_sheet(app, order, Some(self.index), &asker.within_purchase(orders, order), texts)?;
         sheet.title = texts.with("printed-title", "title", &self.name);
         sheet.event.clone_from(&self.name);
-        sheet.when = texts.t("season-code").into_owned();
+        let purchase = PurchaseDetails::new(app, texts, orders.to_vec())?;
+        let position =
+            |order: &usize| purchase.items.iter().position(|item| item.order.id == orders[*order].id);
+        let covered: Vec<usize> = self.orders.iter().filter_map(position).collect();
+        sheet.when = purchase.series_scope(texts, &covered);
         sheet.when_more = texts.t("season-code-printed").into_owned();
         sheet.terms = ["season-code-terms", "season-terms", "printed-fold-hint"]
             .map(|key| texts.t(key).into_owned())

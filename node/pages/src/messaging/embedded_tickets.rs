@@ -15,7 +15,7 @@ use super::emails::MessageComposer;
 const EMBEDDED_TICKETS_MAX: usize = 8;
 
 pub(crate) struct EmbeddedTicket {
-    /// Set if the code is for a series, or if the e-mail has tickets for several performances.
+    /// The performances that the code admits to, if the e-mail is about several.
     pub(super) performance: String,
     pub(super) seat: String,
     pub(super) kind: String,
@@ -38,7 +38,6 @@ impl MessageComposer {
             return Ok(Vec::new());
         }
         codes.sort_by_key(|code| !code.is_series);
-        let has_single_codes = codes.iter().any(|code| !code.is_series);
         let mut tickets = Vec::new();
         for code in codes {
             let item = &view.items[code.items[0]];
@@ -46,14 +45,12 @@ impl MessageComposer {
             let ticket = &order.tickets[usize::from(code.index)];
             let hall = self.0.selling.seat_map(&details.performance)?;
             let line = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
-            let performance = if code.is_series {
-                texts
-                    .t(if has_single_codes { "email-series-code-partial" } else { "season-code" })
-                    .into_owned()
-            } else if view.items.len() > 1 {
-                format_item(texts, item)
-            } else {
+            let performance = if view.items.len() == 1 {
                 String::new()
+            } else if code.is_series {
+                view.series_scope(texts, &code.items)
+            } else {
+                format_item(texts, item)
             };
             let image = Attachment {
                 // A content id must be unique, or a mail client may show the image of an earlier e-mail.

@@ -21,7 +21,6 @@ email-subscription-ended = Ihr Abonnement ist beendet. Ihre Plätze werden daher
 email-invoice-credited = Ihre Rechnung verringert sich um { $amount }.
 email-exchanged-from = Diese Tickets ersetzen Ihre Tickets für { $performance }. Die umgetauschten Tickets sind nicht mehr gültig.
 email-exchanged-codes = Verwenden Sie für diesen Termin die Codes in dieser E-Mail.
-email-series-code-partial = Dieser Code gilt für je einen Eintritt zu jeder Vorstellung Ihrer Reihe, außer zu denen mit einem eigenen Code weiter unten.
 email-greeting = Guten Tag, { $name }!
 email-greeting-unnamed = Guten Tag!
 email-total-before-fee = Summe ohne Bestellgebühr

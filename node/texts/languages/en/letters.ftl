@@ -22,7 +22,6 @@ email-invoice-credited = Your invoice is reduced by { $amount }.
 # $performance: title and start.
 email-exchanged-from = These tickets replace your tickets for { $performance }. The exchanged tickets are no longer valid.
 email-exchanged-codes = For this date, use the codes in this e-mail.
-email-series-code-partial = This code admits once to each performance of your series, except those with their own code below.
 email-greeting = Hello { $name },
 email-greeting-unnamed = Hello,
 email-total-before-fee = Total before the order fee

@@ -21,7 +21,6 @@ email-subscription-ended = Su abono ha finalizado, por lo que no le reservamos l
 email-invoice-credited = Su factura se reduce en { $amount }.
 email-exchanged-from = Estas entradas sustituyen a las de { $performance }. Las entradas cambiadas ya no son válidas.
 email-exchanged-codes = Para esta fecha, use los códigos de este correo.
-email-series-code-partial = Este código permite entrar una vez a cada función de su serie, salvo a las que tienen su propio código más abajo.
 email-greeting = Hola, { $name }:
 email-greeting-unnamed = Hola:
 email-total-before-fee = Total sin la tarifa del pedido

@@ -192,19 +192,8 @@ impl ItemContext<'_> {
         (self.purchase.details.items.len() > 1).then(|| self.item.label())
     }
 
-    /// Names the season ticket's coming performances to which a series barcode does not admit, if there are any.
     pub(super) fn series_scope(&self, code: &PurchaseTicket) -> String {
-        let texts = self.page_context.texts();
-        let items = self.purchase.details.items.iter().enumerate();
-        let exceptions = items.filter(|(position, item)| {
-            item.state == ItemState::Valid && item.kind.is_in_package() && !code.items.contains(position)
-        });
-        let exceptions: Vec<String> = exceptions.map(|(_position, item)| item.label()).collect();
-        if exceptions.is_empty() {
-            texts.t("season-code").into_owned()
-        } else {
-            texts.with("booking-series-code-except", "items", exceptions.join("; "))
-        }
+        self.purchase.details.series_scope(self.page_context.texts(), &code.items)
     }
 
     fn time(&self, at_ms: u64) -> FormattedTime {
