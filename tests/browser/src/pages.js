@@ -167,7 +167,7 @@ const PLATFORM_PAGES = [
   { name: "operator-seller-payments", path: async (world) => `/operator/seller-payments?organization=${await world.organizationId()}` },
   { name: "support-accounts", path: () => "/support/accounts?email=demo@marquee.example" },
   { name: "support-order", path: async (world) => `/support/orders/${await world.order()}` },
-  ...["answers", "buyer", "exchange", "refund"].map((name) => ({
+  ...["answers", "buyer", "transfer", "exchange", "refund"].map((name) => ({
     name: `support-${name}`, path: async (world) => `/support/orders/${await world.order()}/${name}`,
   })),
   { name: "support-settlement", path: async (world) => `/support/orders/${await world.unpaidOrder()}/settlement?paid=invoice` },
