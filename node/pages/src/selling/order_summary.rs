@@ -20,6 +20,13 @@ pub(crate) struct SummaryRow {
     pub(crate) amount: String,
 }
 
+/// An add-on, an order fee or a donation. Amounts are in minor units.
+struct Extra {
+    label: String,
+    amount: i64,
+    refunded: i64,
+}
+
 impl OrderSummary {
     /// Summarizes orders that were paid together as they were placed, before any refund.
     pub(crate) fn for_orders(
@@ -40,20 +47,13 @@ impl OrderSummary {
         descriptions: &[TaxDescription],
     ) -> Self {
         let order = purchase.order();
-        let mut summary = Self::for_orders(texts, std::slice::from_ref(order), order.currency, descriptions);
-        let Some(account) = purchase.account() else { return summary };
-        // The extras are the last rows.
-        let extras = order.lines().iter().enumerate().filter(|(_index, line)| line.ticket().is_none());
-        for (row, (index, line)) in summary.rows.iter_mut().rev().zip(extras.rev()) {
-            let Some(current) = account.lines.get(index) else { continue };
-            let refunded = line.amount() - current.open().gross();
-            if refunded > 0 && (current.is_sold || purchase.is_line_refunded(index)) {
-                let note =
-                    texts.with("order-lines-refunded", "amount", texts.money(refunded, order.currency));
-                row.label = format!("{} ({note})", row.label);
-            }
-        }
-        summary
+        let refunded = |index: usize, line: &OrderLine| {
+            let current = purchase.account().and_then(|account| account.lines.get(index));
+            let current = current.filter(|current| current.is_sold || purchase.is_line_refunded(index));
+            current.map_or(0, |current| (line.amount() - current.open().gross()).max(0))
+        };
+        Self::with_refunds(texts, order.lines(), order.total, order.currency, descriptions, &refunded)
+            .with_cards(texts, !order.kind().is_admission())
     }
 
     /// Relabels the sum of the tickets if some of them are gift cards or passes.
@@ -72,10 +72,25 @@ impl OrderSummary {
         currency: Currency,
         descriptions: &[TaxDescription],
     ) -> Self {
+        Self::with_refunds(texts, lines, total, currency, descriptions, &|_index, _line| 0)
+    }
+
+    /// `refunded` returns the refunded part of an extra, given its line and the line's index.
+    fn with_refunds(
+        texts: Texts,
+        lines: &[OrderLine],
+        total: i64,
+        currency: Currency,
+        descriptions: &[TaxDescription],
+        refunded: &dyn Fn(usize, &OrderLine) -> i64,
+    ) -> Self {
         let row = |label: String, amount: i64| SummaryRow { label, amount: texts.money(amount, currency) };
         let (mut ticket_count, mut subtotal) = (0_u64, 0);
-        let (mut discounts, mut fees, mut extras) = (Vec::new(), Vec::new(), Vec::new());
-        for line in lines {
+        let (mut discounts, mut fees) = (Vec::new(), Vec::new());
+        let mut extras = Vec::<Extra>::new();
+        for (index, line) in lines.iter().enumerate() {
+            let extra =
+                |label: String| Extra { label, amount: line.amount(), refunded: refunded(index, line) };
             match &line.kind {
                 LineKind::Ticket(_) => {
                     ticket_count += 1;
@@ -86,13 +101,16 @@ impl OrderSummary {
                     subtotal += line.amount();
                     add_by_name(&mut fees, &line.name, line.amount());
                 }
-                LineKind::AddOn { quantity, .. } => {
-                    extras.push(row(format!("{quantity} × {}", line.name), line.amount()));
-                }
-                LineKind::OrderFee => extras.push(row(line.name.clone(), line.amount())),
-                LineKind::Donation => {
-                    extras.push(row(texts.with("summary-donation", "name", &line.name), line.amount()));
-                }
+                LineKind::AddOn { quantity, .. } => extras.push(extra(format!("{quantity} × {}", line.name))),
+                // Each performance of a basket has its own part of a percentage fee.
+                LineKind::OrderFee => match extras.iter_mut().find(|listed| listed.label == line.name) {
+                    Some(listed) => {
+                        listed.amount += line.amount();
+                        listed.refunded += refunded(index, line);
+                    }
+                    None => extras.push(extra(line.name.clone())),
+                },
+                LineKind::Donation => extras.push(extra(texts.with("summary-donation", "name", &line.name))),
             }
         }
         let mut rows = Vec::new();
@@ -106,7 +124,13 @@ impl OrderSummary {
             },
             amount: format!("−{}", texts.money(amount, currency)),
         }));
-        rows.extend(extras);
+        for Extra { mut label, amount, refunded } in extras {
+            if refunded > 0 {
+                let note = texts.with("order-lines-refunded", "amount", texts.money(refunded, currency));
+                label = format!("{label} ({note})");
+            }
+            rows.push(row(label, amount));
+        }
         let fees =
             fees.into_iter().map(|(name, amount)| row(texts.with("summary-fee", "name", name), amount));
         let mut taxes = Vec::new();
