@@ -124,6 +124,13 @@ async fn a_change_names_its_date_and_a_resend_has_the_current_tickets() {
     let cancellation = wait_for_email(&catcher, BUYER, "Tickets canceled: Hamlet").await;
     assert_counts(&cancellation, &[("$30.00", 1), ("other 3 dates stay valid", 1)]);
 
+    let ticket = format!("/v1/tickets/{}", id(&bookings[3]["tickets"][0]));
+    let buyer = [("x-order-token", link.split_once("?key=").unwrap().1)];
+    let mut friend = json!({"email": "gus@example.com", "name": "Gus"});
+    let mut offered = show.post(&format!("{ticket}/transfer"), &buyer, &friend).await.json();
+    friend["token"] = offered["offer"]["token"].take();
+    assert_eq!(show.post(&format!("{ticket}/acceptance"), &[], &friend).await.status, 200);
+
     let mut guest = Browser::new(&show.house);
     let opened = guest.get(&link).await;
     let page = guest.follow(&opened).await;
@@ -138,7 +145,10 @@ async fn a_change_names_its_date_and_a_resend_has_the_current_tickets() {
     };
     wait_until(async || resent().is_some()).await;
     let resent = resent().unwrap();
-    assert_counts(&resent.text, &[("Medea", 1), ("Proof", 1), ("Seats on this date", 1), ("row B", 1)]);
+    assert_counts(
+        &resent.text,
+        &[("Medea", 1), ("Proof", 1), ("(transferred)", 1), ("row B", 1), ("Total", 0)],
+    );
     assert_eq!(resent.html.matches("src=\"data:image/png").count(), 2, "the series and the exchanged date");
     assert!(resent.html.contains("except"), "the series code does not admit to the exchanged date");
 

@@ -130,7 +130,14 @@ impl MessageComposer {
         if notice == OrderNotice::Booked && purchase.state == ItemState::Valid {
             concerned.retain(|other| purchase.item(other.id).is_some_and(|item| !item.state.has_ended()));
         }
-        let about = PurchaseDetails::new(&self.0, texts, concerned)?;
+        let mut about = PurchaseDetails::new(&self.0, texts, concerned)?;
+        for item in &mut about.items {
+            for ((_index, ticket), seat) in item.order.valid_tickets().zip(&mut item.seats) {
+                if ticket.gift.is_some() {
+                    *seat = texts.with("email-seat-transferred", "seat", &*seat);
+                }
+            }
+        }
         Ok(Some(PurchaseNotice { notice, order, purchase, about, state, cancellation }))
     }
 
@@ -290,7 +297,8 @@ impl PurchaseNotice {
         }
         let others = self.purchase.items.iter().filter(|item| {
             item.state == ItemState::Valid
-                && !item.seats.is_empty()
+                && item.date.is_some()
+                && item.order.valid_tickets().any(|(_index, ticket)| ticket.gift.is_none())
                 && !has_blocked_tickets(&item.order)
                 && self.about.items.iter().all(|changed| changed.order.performance != item.order.performance)
         });
@@ -310,10 +318,10 @@ pub(super) fn main_order(view: &PurchaseDetails) -> &Order {
 fn is_covered(order: &Order, notice: OrderNotice, concerned: &[&Order]) -> bool {
     let mut older = concerned.iter().filter(|other| other.id < order.id);
     match notice {
-        // The order of an exchange is booked alone.
-        OrderNotice::Booked => {
-            order.replacement().is_none() && older.any(|other| other.replacement().is_none())
-        }
+        // Orders that are booked or corrected together share a secret. That of an exchange has its own.
+        OrderNotice::Booked => older.any(|other| {
+            other.secret == order.secret || (other.replacement().is_none() && order.replacement().is_none())
+        }),
         OrderNotice::Declined | OrderNotice::Expired | OrderNotice::PaymentDue | OrderNotice::Unfulfilled => {
             older.any(|other| other.payer_id() == order.payer_id())
         }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
 use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
 use marquee_http::{App, Problem};
+use marquee_ledger::order::TicketStatus;
 use marquee_ledger::pricing::LineKind;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
@@ -59,14 +60,15 @@ impl EmailReceipt {
 }
 
 impl MessageComposer {
-    /// Returns `None` after an exchange, because the order as it was placed no longer matches the tickets.
+    /// Returns `None` after a cancellation or an exchange, because the order as it was placed no longer matches the tickets.
     pub(crate) fn receipt(
         &self,
         texts: Texts,
         purchase: &PurchaseDetails,
     ) -> Result<Option<EmailReceipt>, Problem> {
         let order = main_order(purchase);
-        if purchase.items.len() > 1 && purchase.items.iter().any(|item| item.order.replacement().is_some()) {
+        let mut tickets = purchase.items.iter().flat_map(|item| &item.order.tickets);
+        if tickets.any(|ticket| ticket.status == TicketStatus::Cancelled) {
             return Ok(None);
         }
         let leading = purchase.leading_item();

@@ -12,6 +12,7 @@ letter-cancelled = Tickets storniert: { $title }
 letter-kept = Sie behalten: { $places }.
 email-your-seats = Ihre Plätze:
 email-seats-on-date = Plätze an diesem Termin:
+email-seat-transferred = { $seat } (übertragen)
 email-other-dates = { $count ->
     [one] Ihre Tickets für den anderen Termin bleiben gültig.
    *[other] Ihre Tickets für die anderen { $count } Termine bleiben gültig.

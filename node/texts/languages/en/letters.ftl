@@ -12,6 +12,7 @@ letter-cancelled = Tickets canceled: { $title }
 letter-kept = Still valid: { $places }.
 email-your-seats = Your seats:
 email-seats-on-date = Seats on this date:
+email-seat-transferred = { $seat } (transferred)
 email-other-dates = { $count ->
     [one] Your tickets for the other date stay valid.
    *[other] Your tickets for the other { $count } dates stay valid.

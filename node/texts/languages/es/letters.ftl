@@ -12,6 +12,7 @@ letter-cancelled = Entradas anuladas: { $title }
 letter-kept = Conserva: { $places }.
 email-your-seats = Sus asientos:
 email-seats-on-date = Asientos en esta fecha:
+email-seat-transferred = { $seat } (entrada transferida)
 email-other-dates = { $count ->
     [one] Sus entradas para la otra fecha siguen siendo válidas.
    *[other] Sus entradas para las otras { $count } fechas siguen siendo válidas.
