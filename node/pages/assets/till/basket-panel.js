@@ -8,7 +8,7 @@ import { reserve } from "./bookings.js";
 import { dueLabel, pay, payLabel, voidSale } from "./payment.js";
 import { askOptions, quoteBasket, quoteEntries, receiptLines } from "./prices.js";
 import { returnLabel } from "./purchase.js";
-import { receiptTitle, tenderLabel } from "./receipts.js";
+import { purchaseNumber, receiptTitle, tenderLabel } from "./receipts.js";
 import { usedWords } from "./returns.js";
 
 /** @import { Quote, Receipt } from "../office/shapes.js" */
@@ -99,7 +99,7 @@ export class BasketPanel {
     this.last.replaceChildren(make("div", { class: "stack-s" },
       make("p", { class: "strong" }, receiptTitle(receipt)),
       handed ? make("p", { class: "till-figure good" }, make("span", {}, amount < 0 ? t("till-pay-out") : t("till-change")), money(handed, currency)) : null,
-      aside(money(amount, currency), tenderLabel(receipt), sold?.booking_number, usedWords(receipt), receipt.note),
+      aside(money(amount, currency), tenderLabel(receipt), sold && purchaseNumber(receipt), usedWords(receipt), receipt.note),
       row(receipt.card_due ? null : button(t("till-reprint"), reprint, { key: "P" }), sold && counter.till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt), { key: "V" }) : null),
       ...receiptLines(receipt)));
   }

@@ -24,6 +24,11 @@ export function tenderLabel(receipt) {
   return [giftCards && t("till-sum-gift-cards"), other].filter(Boolean).join(" + ");
 }
 
+/** Returns the booking number that the buyer's page and e-mail show for a receipt's purchase. @param {Receipt} receipt */
+export function purchaseNumber({ basket, sold, returned }) {
+  return (basket?.parts[0] ?? sold ?? returned)?.booking_number;
+}
+
 /** @param {Counter} counter */
 export function listReceipts(counter) {
   const { till } = counter;
@@ -61,7 +66,7 @@ function receiptEntry(counter, receipt, isReturned) {
   const { sold } = receipt;
   const traded = sold ?? receipt.returned;
   const stands = sold && !isReturned && receipt.session === till.state.session?.number;
-  const details = [when(till.office, receipt.at), tenderLabel(receipt), traded?.booking_number, traded?.places[0]?.place, usedWords(receipt), receipt.note];
+  const details = [when(till.office, receipt.at), tenderLabel(receipt), purchaseNumber(receipt), traded?.places[0]?.place, usedWords(receipt), receipt.note];
   const copy = receipt.card_due ? null : button(t("till-copy"), () => till.print(receipt.number));
   return entry(`${receiptTitle(receipt)} · ${money((receipt.basket ?? receipt).amount, receipt.currency)}`, details,
     stands && till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt)) : null,

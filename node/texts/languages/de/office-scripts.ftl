@@ -139,6 +139,7 @@ office-refused-guest-consent-required = Der Veranstalter hat das an Ihrer Kasse 
 office-refused-key-ended = Ihre Schicht ist vorbei, oder Ihr Zugang wurde gesperrt. Melden Sie sich neu an.
 office-refused-forbidden = Dieses Konto darf das an dieser Kasse nicht.
 office-refused-seats-taken = Plätze wurden eben anderswo vergeben; nichts ist gebucht. Prüfen Sie die Auswahl und bestätigen Sie erneut.
+office-refused-sale-over = Für eine gewählte Vorstellung ist der Verkauf beendet, oder sie wurde abgesagt. Nichts wurde verkauft. Wählen Sie die Tickets neu.
 office-refused-empty-selection = Es ist kein freier Platz gewählt.
 office-refused-hold-ordered = Der Kunde hat die Zahlung über den Zahlungslink begonnen. Kassieren Sie nicht. Suchen Sie in einigen Minuten erneut.
 office-refused-hold-lapsed = Diese Reservierung ist abgelaufen oder bereits bezahlt. Suchen Sie nach der Buchung, bevor Sie erneut Plätze wählen.

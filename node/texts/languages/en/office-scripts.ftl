@@ -141,6 +141,7 @@ office-refused-guest-consent-required = The organizer of this event has not allo
 office-refused-key-ended = Your shift is over, or your access was revoked. Sign in again.
 office-refused-forbidden = This account does not have permission to do that at this box office.
 office-refused-seats-taken = Some seats were just taken, so nothing was recorded. Check the selection and confirm again.
+office-refused-sale-over = Sales have ended for a selected performance, or it was canceled. Nothing was sold. Select the tickets again.
 office-refused-empty-selection = No available seats are selected.
 office-refused-hold-ordered = The customer has started to pay through the payment link. Do not take a payment. Search again in a few minutes.
 office-refused-hold-lapsed = This reservation has expired or has already been paid. Search for the booking before you select seats again.

@@ -139,6 +139,7 @@ office-refused-guest-consent-required = El organizador de este evento no lo ha p
 office-refused-key-ended = Su turno ha terminado o se ha revocado su acceso. Vuelva a iniciar sesión.
 office-refused-forbidden = Esta cuenta no puede hacer eso en esta taquilla.
 office-refused-seats-taken = Algunas butacas acaban de ocuparse; no se ha registrado nada. Revise la selección y confirme de nuevo.
+office-refused-sale-over = La venta de una función elegida ha terminado, o la función se ha cancelado. No se ha vendido nada. Elija de nuevo las entradas.
 office-refused-empty-selection = No hay ninguna butaca libre elegida.
 office-refused-hold-ordered = El cliente ha empezado a pagar con el enlace de pago. No cobre. Vuelva a buscar en unos minutos.
 office-refused-hold-lapsed = Este apartado ha caducado o ya está pagado. Busque la reserva antes de volver a elegir asientos.
