@@ -14,6 +14,7 @@ use marquee_state::catalog::presentation::ImageRole;
 use marquee_state::levels;
 use marquee_texts::Texts;
 
+use crate::messaging::email_dates::format_item;
 use crate::messaging::emails::MessageComposer;
 use crate::messaging::purchase_emails::main_order;
 use crate::selling::booking::describe_payment;
@@ -98,6 +99,7 @@ impl MessageComposer {
         let mut notes: Vec<String> = Vec::new();
         notes.extend(order.pricing.is_none().then(|| texts.t("order-lines-not-recorded").into_owned()));
         notes.push(format!("{}: {}", texts.t("payment"), describe_payment(texts, order)));
+        notes.extend(describe_invoices(texts, purchase));
         notes.extend(merge_terms(terms));
         let has_document =
             self.0.replica.feature_level() >= levels::ORDER_LINES && order.can_have_documents();
@@ -133,6 +135,21 @@ impl EmailArtwork {
         let alt = if image.alt.is_empty() { &event.facts.title } else { &image.alt };
         Self { url: format!("{origin}/pictures/{}/{served}.jpg", image.hash), alt: alt.clone(), width }
     }
+}
+
+/// States the amount due of each unpaid invoice. Its due date is on the invoice.
+fn describe_invoices(texts: Texts, purchase: &PurchaseDetails) -> Vec<String> {
+    let has_several = purchase.items.iter().any(|item| item.order.has_own_invoice());
+    let unpaid = purchase.items.iter().filter(|item| item.order.receivable() > 0);
+    let lines = unpaid.map(|item| {
+        let amount = texts.money(item.order.receivable(), item.order.currency);
+        if has_several {
+            texts.with2("email-invoice-due-for", "item", format_item(texts, item), "amount", amount)
+        } else {
+            texts.with("email-invoice-due", "amount", amount)
+        }
+    });
+    lines.collect()
 }
 
 /// Returns a row for each ticket type and price, before discounts.

@@ -20,6 +20,8 @@ email-other-dates = { $count ->
 email-remaining-canceled = Your tickets for the dates below are canceled.
 email-subscription-ended = Your subscription has ended, so your seats are not kept for the next season.
 email-invoice-credited = Your invoice is reduced by { $amount }.
+email-invoice-due = Amount due: { $amount }
+email-invoice-due-for = Amount due on the invoice for { $item }: { $amount }
 # $performance: title and start.
 email-exchanged-from = These tickets replace your tickets for { $performance }. The exchanged tickets are no longer valid.
 email-exchanged-codes = For this date, use the codes in this e-mail.
