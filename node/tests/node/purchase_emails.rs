@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use crate::baskets::{add_play, hold, purchase};
 use crate::checkout_page::assert_shows;
-use crate::pages::Browser;
+use crate::organizer::organizer_browser;
+use crate::pages::{Browser, field_value};
 use crate::payments::{change_at_gateway, run_reconciliation};
 use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::season_pages::wait_until;
@@ -163,6 +164,41 @@ async fn a_change_names_its_date_and_a_resend_has_the_current_tickets() {
     };
     queue_messages(&show.house.app.replica, vec![lookup]).await.unwrap();
     assert_counts(&wait_for_email(&catcher, BUYER, "Your bookings").await, &[("Fridays, ", 1), ("?key=", 1)]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn correcting_the_buyer_covers_the_ticked_exchanges() {
+    let (show, catcher) = start_with_mail().await;
+    let bookings = Box::pin(subscribe(&show, &[], &[])).await;
+    let seat = json!({"selection": {"seats": [show.seat_id(6).await]}});
+    let held = as_seller(&show, &format!("/v1/bookings/{}/exchanges", id(&bookings[2])), seat).await;
+    let checkout = json!({"hold_id": held["id"], "hold_token": held["token"]});
+    let exchanged = show.post("/v1/bookings", &[], &checkout).await.json();
+    let old_link = first_link(&wait_for_email(&catcher, BUYER, CONFIRMATION).await);
+    as_seller(&show, &format!("/v1/bookings/{}/cancellation", id(&bookings[0])), json!({})).await;
+
+    let mut staff = organizer_browser(&show.house);
+    let ended = staff.get(&format!("/organizer/orders/{}/buyer", id(&bookings[0]))).await;
+    let path = ended.header("location");
+    let form = staff.follow(&ended).await;
+    let mut fields = vec![("name", "Bo"), ("email", "bo@example.com"), ("reason", "Typo")];
+    let review = Box::pin(staff.submit_once(&form, path, &fields)).await;
+    let seen = field_value(&review, "seen");
+    assert_shows(&review, 200, &["exchanged tickets for Proof", id(&exchanged)]);
+    fields.extend([("seen", seen.as_str()), ("also", id(&exchanged))]);
+    assert_shows(&Box::pin(staff.submit_once(&review, path, &fields)).await, 303, &[]);
+
+    let complete = || {
+        let mut emails = catcher.messages().into_iter().filter(|email| email.to == ["bo@example.com"]);
+        emails.find(|email| PLAYS[1..].iter().all(|title| email.text.contains(title)))
+    };
+    wait_until(async || complete().is_some()).await;
+    let mut bo = Browser::new(&show.house);
+    let opened = bo.get(&first_link(&complete().unwrap().text.replace('\r', ""))).await;
+    assert_shows(&bo.follow(&opened).await, 200, &[id(&exchanged)]);
+    let old_token = [("x-order-token", old_link.split_once("?key=").unwrap().1)];
+    assert_eq!(show.get(&format!("/v1/bookings/{}", id(&bookings[1])), &old_token).await.status, 404);
     show.close().await;
 }
 

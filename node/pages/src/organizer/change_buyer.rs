@@ -9,10 +9,11 @@ use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_ledger::cards::CardStatus;
-use marquee_ledger::order::Buyer;
+use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, OrderId, levels};
+use marquee_services::catalog::derive_idempotency_key;
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::orders::OrderWithReceipt;
@@ -51,6 +52,8 @@ struct BuyerChangeReview {
     after: String,
     /// The dates, cards and renewals that the change covers.
     affected: Vec<String>,
+    /// The id and label of each exchanged date that can be corrected too.
+    exchanged: Vec<(String, String)>,
     /// The valid dates of the purchase that keep their buyer.
     unaffected: Vec<String>,
     /// Log index of the order's last change, used to detect changes made after the review.
@@ -64,6 +67,11 @@ pub(super) async fn show_buyer_form(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
+    if stored.order.status != OrderStatus::Booked
+        && let Some(current) = booked_orders_of_buyer(&organizer, &stored.order)?.first()
+    {
+        return Ok(redirect_to(&format!("{}/buyer", organizer.order_path(current.id))));
+    }
     let buyer = &stored.order.buyer;
     let filled =
         FormState::from_fields(FormValues::from_pairs([("name", &buyer.name), ("email", &buyer.email)]));
@@ -105,14 +113,51 @@ pub(super) async fn submit_buyer_change(
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
         return organizer.page_context.render_with_status(status, &page);
     }
-    let (key, secret) = (posted.idempotency_key(), posted.derive_token());
-    let done = use_cases::change_buyer(&organizer.page_context.context(), key, secret, id, &edit).await;
+    let context = organizer.page_context.context();
+    let key = posted.idempotency_key();
+    let secret = posted.derive_token();
+    // The oldest order goes last: its e-mail then has all dates, and its key marks the whole form as done.
+    let ticked = filled.fields.get_all("also");
+    let mut changes = Vec::new();
+    for other in later_exchanges(&organizer, &stored.order)?.into_iter().rev() {
+        if let Some(position) = ticked.iter().position(|text| *text == other.to_string()) {
+            changes.push((other, key.map(|key| derive_idempotency_key(key, position as u64))));
+        }
+    }
+    changes.push((id, key));
+    let mut done = Ok(());
+    for (order, key) in changes {
+        done = use_cases::change_buyer(&context, key, secret, order, &edit).await;
+        if done.is_err() {
+            break;
+        }
+    }
     match filled.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
         None => {
             organizer.show_rejected_form(&filled, &build_page(&organizer, &stored, &details, &filled, None))
         }
     }
+}
+
+/// Returns the booked orders of the purchase that have the same buyer as `order`, oldest first.
+fn booked_orders_of_buyer(organizer: &OrganizerContext, order: &Order) -> Result<Vec<Order>, Problem> {
+    let mut orders = organizer.page_context.app.selling.purchase_view(order)?.orders().to_vec();
+    orders.retain(|other| {
+        other.status == OrderStatus::Booked
+            && other.buyer.account == order.buyer.account
+            && other.buyer.email.eq_ignore_ascii_case(&order.buyer.email)
+    });
+    Ok(orders)
+}
+
+/// Returns the same buyer's later exchanges, oldest first. The ledger changes each of them separately.
+fn later_exchanges(organizer: &OrganizerContext, order: &Order) -> Result<Vec<OrderId>, Problem> {
+    let mut orders = booked_orders_of_buyer(organizer, order)?;
+    orders.retain(|other| {
+        order.status == OrderStatus::Booked && other.id > order.id && !order.changes_buyer_of(other)
+    });
+    Ok(orders.iter().map(|other| other.id).collect())
 }
 
 fn build_page(
@@ -161,9 +206,15 @@ fn build_review(
     let orders = app.selling.purchase_view(order)?.orders().to_vec();
     let purchase = PurchaseDetails::new(app, localizer.texts(), orders)?;
     let mut affected = Vec::new();
+    let later = later_exchanges(organizer, order)?;
+    let mut exchanged = Vec::new();
     let mut unaffected = Vec::new();
     let mut renewals = Vec::new();
     for item in &purchase.items {
+        if later.contains(&item.order.id) {
+            exchanged.push((item.order.id.to_string(), item.label()));
+            continue;
+        }
         if !order.changes_buyer_of(&item.order) {
             unaffected.extend((!item.state.has_ended()).then(|| item.label()));
             continue;
@@ -186,6 +237,7 @@ fn build_review(
         before: format_buyer(&order.buyer),
         after: format_buyer(buyer),
         affected,
+        exchanged,
         unaffected,
         seen: order.changed_at_index,
     })

@@ -113,7 +113,7 @@ pub(super) async fn show_order(
     let orders = purchase.orders();
     let can_edit = organizer.grant.has(Permission::EditOrders);
     let is_changeable = |other: &&Order| other.status == OrderStatus::Booked && other.buyer == order.buyer;
-    let changeable = std::iter::once(order).chain(&orders).find(is_changeable);
+    let changeable = orders.iter().find(is_changeable);
     // A guest's link shows the ticket codes and can cancel the order. Card codes are for the buyer alone.
     let shows_link = can_edit
         && app.selling.purchase_view(order)?.orders().iter().all(|other| other.kind().is_admission());

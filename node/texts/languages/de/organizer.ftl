@@ -590,6 +590,7 @@ org-buyer-stays-words = Das Konto, mit dem gekauft wurde, behält die Buchung.
 org-buyer-leaves-words = Das Konto, mit dem gekauft wurde, sieht die Buchung nicht mehr.
 org-buyer-transfer-instead = Kommt zu einer Vorstellung jemand anderes, geben Sie stattdessen deren Tickets weiter.
 org-buyer-affected = Die Änderung betrifft
+org-buyer-exchanged = Auch die umgetauschten Tickets für { $item } ändern
 org-buyer-unaffected = Unverändert, weil umgetauschte Tickets eigene Käuferdaten haben
 org-buyer-renewal = Verlängerung für { $name }: Die freigehaltenen Plätze und eine neue Einladung gehen an diesen Käufer, und der alte Link gilt nicht mehr.
 org-buyer-card-replaced = { $card }: Dieser Käufer erhält einen neuen Code. Der alte Code gilt nicht mehr, auch wenn die Karte verschenkt wurde.

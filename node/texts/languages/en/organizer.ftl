@@ -587,6 +587,7 @@ org-buyer-stays-words = The booking stays in the buyer’s account.
 org-buyer-leaves-words = The booking will be removed from the buyer’s account.
 org-buyer-transfer-instead = To pass on the tickets for one performance, transfer them instead.
 org-buyer-affected = The change covers
+org-buyer-exchanged = Also change the exchanged tickets for { $item }
 org-buyer-unaffected = Not changed, because exchanged tickets have their own buyer details
 org-buyer-renewal = Renewal for { $name }: the kept seats and a new invitation go to this buyer, and the old link stops working.
 org-buyer-card-replaced = { $card }: this buyer gets a new code. The old code stops working, even if the card was given away.

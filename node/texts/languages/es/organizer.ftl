@@ -593,6 +593,7 @@ org-buyer-stays-words = La cuenta con la que se compró conserva la reserva.
 org-buyer-leaves-words = La cuenta con la que se compró ya no verá la reserva.
 org-buyer-transfer-instead = Si a una función viene otra persona, ceda solo esas entradas.
 org-buyer-affected = El cambio afecta a
+org-buyer-exchanged = Cambiar también los datos de las entradas cambiadas para { $item }
 org-buyer-unaffected = Sin cambios, porque las entradas cambiadas tienen sus propios datos de comprador
 org-buyer-renewal = Renovación de { $name }: los asientos guardados y una nueva invitación pasan a este comprador, y el enlace anterior deja de valer.
 org-buyer-card-replaced = { $card }: este comprador recibe un código nuevo. El anterior deja de valer, aunque la tarjeta se haya regalado.
