@@ -72,6 +72,8 @@ struct Movement {
     amount: i64,
     /// A gift card or pass, whose label replaces `method`.
     card: Option<(CardId, String)>,
+    /// The performance whose invoice the money is for, if the purchase has several invoices.
+    invoice: Option<String>,
 }
 
 impl PurchaseSummary {
@@ -100,11 +102,13 @@ impl PurchaseSummary {
             .transpose()?;
         let state = view.as_ref().and_then(|view| view.state());
         let mut moved = Vec::<Movement>::new();
+        let has_separate_invoices = orders.iter().any(Order::has_own_invoice);
         for order in orders {
-            moved.extend(movements(
-                order,
-                state.map_or_else(Vec::new, |state| card_movements(texts, &state.purchase, order)),
-            ));
+            let cards = state.map_or_else(Vec::new, |state| card_movements(texts, &state.purchase, order));
+            let invoiced = if has_separate_invoices { CurrentBooking::new(app, texts, order)? } else { None };
+            let invoice = invoiced.map(|booking| booking.performance);
+            let own = movements(order, cards).into_iter();
+            moved.extend(own.map(|movement| Movement { invoice: invoice.clone(), ..movement }));
         }
         moved.sort_by_key(|movement| movement.at_ms);
         for movement in &moved {
@@ -113,6 +117,7 @@ impl PurchaseSummary {
             if let Some((at_ms, performance)) = movement.at_ms.zip(performance.as_ref()) {
                 detail.push(texts.format_time(at_ms, &performance.zone, app.now_ms()).text);
             }
+            detail.extend(movement.invoice.clone());
             summary
                 .payments
                 .push(PurchaseAmount { card, ..row(movement.kind, detail.join(" · "), movement.amount) });
@@ -247,7 +252,7 @@ fn movements(order: &Order, mut cards: Vec<Movement>) -> Vec<Movement> {
 
 impl Movement {
     const fn new(method: &'static str, at_ms: Option<u64>, amount: i64) -> Self {
-        Self { kind: if amount < 0 { "refund" } else { "payment" }, method, at_ms, amount, card: None }
+        Self { kind: if amount < 0 { "refund" } else { "payment" }, method, at_ms, amount, card: None, invoice: None }
     }
 
     fn is_part_of(&self, amount: i64, at_ms: u64) -> bool {

@@ -113,10 +113,11 @@ pub(super) fn build_payment_notice(
     }
 }
 
-/// Explains the amounts that are still open: an unpaid invoice, and each kind of owed refund.
+/// Explains the amounts that are still open: the `invoiced` one, and each kind of owed refund.
 pub(super) fn build_balance_notices(
     texts: Texts,
     orders: &[Order],
+    invoiced: i64,
     currency: Currency,
 ) -> Vec<PaymentNotice> {
     let debts: Vec<_> = orders.iter().flat_map(Order::debts).collect();
@@ -128,8 +129,6 @@ pub(super) fn build_balance_notices(
     } else {
         ("counter-owed", "counter-owed-words")
     };
-    // An awaited transfer has its own section, and no valid tickets.
-    let invoiced = orders.iter().filter(|order| !order.awaits_transfer()).map(Order::receivable).sum();
     let balances = [
         (invoiced, ("payment-invoice-open", "payment-invoice-open-words")),
         (owed(DebtKind::Held), ("refund-held", "refund-held-words")),

@@ -44,6 +44,11 @@ impl OpenedPurchase {
         Ok(Self { details, paid_orders: orders, tokens, visitor })
     }
 
+    /// Returns whether each performance is invoiced and paid by itself.
+    pub(super) fn has_separate_invoices(&self) -> bool {
+        self.paid_orders.iter().any(Order::has_own_invoice)
+    }
+
     /// Returns the visitor's credentials for one of the orders.
     pub(in crate::selling) fn credentials(&self, order: OrderId) -> CallerCredentials {
         let token = self.tokens.iter().find(|(id, _token)| *id == order).map(|(_id, token)| *token);

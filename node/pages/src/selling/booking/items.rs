@@ -40,6 +40,8 @@ pub(super) struct ItemView {
     pub(super) has_ended: bool,
     /// The seats, or the number of tickets or cards.
     pub(super) contents: String,
+    /// The open amount of the item's own invoice.
+    pub(super) unpaid: Option<String>,
     /// `None` if the item is always unfolded.
     pub(super) fold: Option<Fold>,
     /// `None` for cards.
@@ -159,10 +161,12 @@ impl ItemView {
             },
             has_ended: item.state.has_ended(),
             contents: context.contents(),
+            unpaid: (context.purchase.has_separate_invoices() && order.receivable() > 0)
+                .then(|| texts.money(order.receivable(), order.currency)),
             fold: context.fold(&tickets),
             place: is_dated.then(|| context.place()),
             cancellation_reason: is_off.then(|| performance.cancelled_because.clone()),
-            moved: context.reschedule_notice(can_cancel)?.filter(|_notice| !is_off),
+            moved: context.reschedule_notice(can_cancel)?.filter(|_notice| !is_off && !item.state.has_ended()),
             tickets,
             note: page_context
                 .app

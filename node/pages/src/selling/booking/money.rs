@@ -46,6 +46,7 @@ impl MoneySection {
         let history = PurchaseSummary::new(app, texts, order, paid)?;
         let has_history = paid.len() > together.len()
             || history.payments.len() > 1
+            || purchase.has_separate_invoices()
             || paid.iter().any(|order| order.paid_by_cards() > 0 || !order.refunds.is_empty());
         Ok(Self {
             placed: texts.format_time(order.placed_at_ms, &first.performance.zone, app.now_ms()),
