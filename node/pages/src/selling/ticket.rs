@@ -151,7 +151,8 @@ impl LoadedTicket {
             (Some(_), _) | (None, None) => order.holder(ticket),
         };
         let when = |at_ms| texts.format_time(at_ms, &details.zone, page_context.app.now_ms());
-        let moved_from_ms = details.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+        let is_affected = order.whole_until_ms > 0 && ticket.status != TicketStatus::Cancelled;
+        let moved_from_ms = details.performance.moved_from_ms.filter(|_from| is_affected);
         TicketDetails {
             title: title_with_formats(texts, details),
             when: format_start(
