@@ -252,7 +252,14 @@ fn movements(order: &Order, mut cards: Vec<Movement>) -> Vec<Movement> {
 
 impl Movement {
     const fn new(method: &'static str, at_ms: Option<u64>, amount: i64) -> Self {
-        Self { kind: if amount < 0 { "refund" } else { "payment" }, method, at_ms, amount, card: None, invoice: None }
+        Self {
+            kind: if amount < 0 { "refund" } else { "payment" },
+            method,
+            at_ms,
+            amount,
+            card: None,
+            invoice: None,
+        }
     }
 
     fn is_part_of(&self, amount: i64, at_ms: u64) -> bool {

@@ -34,10 +34,23 @@ export function quoteEntries(quote, listed, currency) {
   const discounts = new Set(quote.items.filter((item) => item.kind === "ticket" && item.discount > 0).map((item) => item.name));
   return [
     ...(change === 0 ? [] : [line(change < 0 && discounts.size > 0 ? t("till-discount") : t("till-price-change"), [...discounts], change)]),
-    ...quote.items.filter((item) => item.ticket === null).map((item) => line(itemName(item), [], item.net + item.tax)),
+    ...mergeOrderFees(quote.items).filter((item) => item.ticket === null).map((item) => line(itemName(item), [], item.net + item.tax)),
     ...(quote.gift_cards ? [line(t("till-sum-gift-cards"), [], -quote.gift_cards)] : []),
     ...(quote.tax.length > 0 ? [make("li", {}, ...taxLines(quote.tax, currency))] : []),
   ];
+}
+
+/** Sums the order fees of one name, because each performance of a basket has its own part. @param {Item[]} items */
+function mergeOrderFees(items) {
+  /** @type {Item[]} */
+  const merged = [];
+  const isOrderFee = (/** @type {Item} */ item) => item.kind === "fee" && item.ticket === null;
+  for (const item of items) {
+    const same = isOrderFee(item) && merged.find((other) => isOrderFee(other) && other.name === item.name);
+    if (same) Object.assign(same, { net: same.net + item.net, tax: same.tax + item.tax });
+    else merged.push({ ...item });
+  }
+  return merged;
 }
 
 /** A receipt's tickets, further lines, tax and payments. @param {Receipt} receipt */

@@ -166,7 +166,9 @@ impl ItemView {
             fold: context.fold(&tickets),
             place: is_dated.then(|| context.place()),
             cancellation_reason: is_off.then(|| performance.cancelled_because.clone()),
-            moved: context.reschedule_notice(can_cancel)?.filter(|_notice| !is_off && !item.state.has_ended()),
+            moved: context
+                .reschedule_notice(can_cancel)?
+                .filter(|_notice| !is_off && !item.state.has_ended()),
             tickets,
             note: page_context
                 .app

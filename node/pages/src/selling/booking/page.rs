@@ -182,7 +182,8 @@ fn build_notices(
     notices.extend(build_credit_notices(page_context, &selling.purchase_view(&viewed.order)?, venue)?);
     let orders = purchase.details.orders();
     // An awaited transfer has its own section, and a separate invoice is shown with its item.
-    let invoiced = orders.iter().filter(|order| !order.awaits_transfer() && !purchase.has_separate_invoices());
+    let invoiced =
+        orders.iter().filter(|order| !order.awaits_transfer() && !purchase.has_separate_invoices());
     let invoiced = invoiced.map(Order::receivable).sum();
     notices.extend(build_balance_notices(texts, &orders, invoiced, viewed.order.currency));
     notices.extend(build_extras_notice(texts, &extras));
