@@ -349,7 +349,10 @@ org-payment-invoice-paid = Rechnung bezahlt
 org-payment-declined = Abgelehnt: { $message }
 org-gateway = Nummer beim Zahlungsdienst
 org-cancel-until = Käufer kann stornieren bis
-org-purchase-dates = { $count } Termine
+org-purchase-dates = { $count ->
+    [one] { $count } Termin
+   *[other] { $count } Termine
+}
 org-purchase-canceled = { $count } storniert
 org-purchase-refund-date = Diesen Termin erstatten
 org-purchase-refund-cards = Diese Karten erstatten

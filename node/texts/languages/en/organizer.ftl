@@ -349,7 +349,10 @@ org-payment-invoice-paid = Invoice paid
 org-payment-declined = Declined: { $message }
 org-gateway = Payment reference
 org-cancel-until = Buyer can cancel until
-org-purchase-dates = { $count } dates
+org-purchase-dates = { $count ->
+    [one] { $count } date
+   *[other] { $count } dates
+}
 org-purchase-canceled = { $count } canceled
 org-purchase-refund-date = Refund this date
 org-purchase-refund-cards = Refund these cards

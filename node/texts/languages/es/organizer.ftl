@@ -349,7 +349,10 @@ org-payment-invoice-paid = Factura pagada
 org-payment-declined = Rechazado: { $message }
 org-gateway = Referencia del pago
 org-cancel-until = El comprador puede cancelar hasta
-org-purchase-dates = { $count } fechas
+org-purchase-dates = { $count ->
+    [one] { $count } fecha
+   *[other] { $count } fechas
+}
 org-purchase-canceled = { $count ->
     [one] { $count } anulada
    *[other] { $count } anuladas

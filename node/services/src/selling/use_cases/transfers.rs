@@ -4,6 +4,7 @@ use marquee_cluster::audit_notes;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
+use marquee_ledger::plural::counted;
 use marquee_ledger::staff_transfer::StaffTransfer;
 use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, RequestKey, TicketId, levels};
 use marquee_state::accounts::Role;
@@ -78,7 +79,7 @@ pub async fn transfer_as_staff(
     }
     let to = recipient.map(|recipient| recipient.into_recipient(context)).transpose()?;
     let step = if to.is_some() { "offered" } else { "transfers canceled" };
-    let note = format!("{step}: {} of {} tickets", tickets.len(), order.tickets.len());
+    let note = format!("{step}: {} of {}", tickets.len(), counted(order.tickets.len(), "ticket", "tickets"));
     let transfer = Box::new(StaffTransfer::new(id, tickets, to, claims.account));
     match context.replica().submit_extended(key, ExtendedCommand::TransferTickets(transfer)).await?.result {
         Ok(_transferred) => {
