@@ -41,7 +41,8 @@ impl Shopper {
         if case == BasketCase::PartlyCanceled {
             self.require(Command::Cancel(cancel_first_ticket(second.id))).await?;
             self.audit.expect_state(second.id, FinalState::default());
-            state.refunded = second.tickets[0].place.price;
+            // The percentage part of the order fee ends with its ticket. The fixed part is on the first order.
+            state.refunded = second.tickets[0].place.price + second.extras();
         }
         Some((placed.first_order, state))
     }
