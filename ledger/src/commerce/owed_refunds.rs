@@ -3,11 +3,14 @@
 //! A refund is stored with the payment that it draws on, which in a basket is that of the first order. The order that
 //! granted it has only a remark with the time and amount.
 
+use std::collections::VecDeque;
+
 use super::read_other_orders;
 use crate::error::FatalError;
-use crate::history::OrderAction;
+use crate::history::{AuditRemark, OrderAction};
 use crate::ids::OrderId;
-use crate::order::{Order, Refund, RefundId, RefundStatus};
+use crate::money::PostingAccount;
+use crate::order::{Order, RefundId, RefundStatus};
 use crate::read::Reader;
 
 /// A refund that is granted and not yet paid.
@@ -55,6 +58,22 @@ impl Order {
             && (self.owed() > 0 || !self.was_booked() || self.drawn_refunds().next().is_some())
     }
 
+    /// Returns the time and amount of each fall in the order's owed refunds that was no payout, oldest first. Such a fall
+    /// comes with a payment reversal or with a new entry among the refunds.
+    fn dropped_amounts(&self) -> impl Iterator<Item = (u64, i64)> {
+        let is_drop = move |at_ms: u64| {
+            let is_reversal = |(remarked_ms, remark): (u64, &AuditRemark)| {
+                remarked_ms == at_ms && matches!(remark.deed, OrderAction::InvoicePaid(amount) if amount < 0)
+            };
+            self.remarks().any(is_reversal)
+                || self.refunds.iter().any(|refund| refund.requested_at_ms == at_ms)
+        };
+        self.postings.iter().filter_map(move |posting| {
+            let line = posting.lines.iter().find(|line| line.0 == PostingAccount::Owed && line.1 > 0)?;
+            is_drop(posting.at_ms).then_some((posting.at_ms, line.1))
+        })
+    }
+
     /// Returns the payer, time and amount of each refund that the order drew from another order's payment.
     fn drawn_refunds(&self) -> impl Iterator<Item = (OrderId, u64, i64)> {
         self.remarks().filter_map(|(at_ms, remark)| {
@@ -90,30 +109,42 @@ pub fn granting_orders(payer: &Order, orders: &[Order]) -> Vec<OrderId> {
     for order in orders {
         remarks.extend(order.drawn_refunds().map(|drawn| (drawn, order.id)));
     }
-    let mut replaced: Vec<(&Refund, OrderId)> = Vec::new();
+    let mut drops = payer.dropped_amounts().peekable();
+    let mut dropped = VecDeque::new();
+    let mut retried: Vec<(i64, OrderId)> = Vec::new();
     let mut granting = Vec::with_capacity(payer.refunds.len());
     for refund in &payer.refunds {
+        while let Some((at_ms, amount)) = drops.next_if(|(at_ms, _amount)| *at_ms <= refund.requested_at_ms) {
+            let rest = take_dropped(&mut dropped, amount);
+            remarks.extend(rest.map(|(rest, order)| ((payer.id, at_ms, rest), order)));
+        }
         let drawn = (payer.id, refund.requested_at_ms, refund.amount);
         let order = if let Some(index) = remarks.iter().position(|remark| remark.0 == drawn) {
             remarks.remove(index).1
-        } else if let Some(index) = replaced.iter().rposition(|earlier| is_successor(refund, earlier.0)) {
-            replaced.remove(index).1
+        } else if let Some(index) = retried.iter().rposition(|earlier| earlier.0 == refund.amount) {
+            retried.remove(index).1
         } else {
             payer.id
         };
-        if matches!(refund.status, RefundStatus::Retried | RefundStatus::Dropped) {
-            replaced.push((refund, order));
+        if refund.status == RefundStatus::Retried {
+            retried.push((refund.amount, order));
+        } else if refund.status == RefundStatus::Dropped {
+            dropped.push_back((refund.amount, order));
         }
         granting.push(order);
     }
     granting
 }
 
-/// A retry repeats the amount of the `earlier` refund, and the rest of a partly dropped one repeats its reason.
-fn is_successor(refund: &Refund, earlier: &Refund) -> bool {
-    if earlier.status == RefundStatus::Retried {
-        refund.amount == earlier.amount
-    } else {
-        refund.amount < earlier.amount && refund.reason == earlier.reason
+/// Takes `amount` from the oldest `dropped` refunds, as the ledger did. If one was dropped only in part, returns its
+/// rest, which became a new refund, with the order that granted it.
+fn take_dropped(dropped: &mut VecDeque<(i64, OrderId)>, mut amount: i64) -> Option<(i64, OrderId)> {
+    while amount > 0 {
+        let (whole, order) = dropped.pop_front()?;
+        amount -= whole;
+        if amount < 0 {
+            return Some((-amount, order));
+        }
     }
+    None
 }
