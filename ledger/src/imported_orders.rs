@@ -20,6 +20,7 @@ use serde::Deserialize;
 
 pub use self::verdicts::EarlierOrder;
 use crate::command::{SeatOrArea, Secret};
+use crate::contact::ContactInput;
 pub use crate::ids::ImportId;
 use crate::ids::{AccountId, OrganizationId, PerformanceId, TicketId};
 use crate::money::Currency;
@@ -96,6 +97,10 @@ pub struct ImportedOrder {
     pub placed_at_ms: Option<u64>,
     /// One entry for each admission, whatever its status.
     pub tickets: Vec<ImportedTicket>,
+    /// The buyer's details. If they fail [`ContactInput::check`], the rows are invalid.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub contact: ContactInput,
 }
 
 /// One admission in a file.
@@ -287,6 +292,7 @@ impl ImportedOrder {
             has_consent: false,
             placed_at_ms: None,
             tickets: Vec::new(),
+            contact: ContactInput::default(),
         }
     }
 }

@@ -74,6 +74,7 @@ mod compat;
 mod compiled_layout;
 pub mod comps;
 pub mod connected_charge;
+pub mod contact;
 pub mod debts;
 pub mod discarded;
 pub mod documents;

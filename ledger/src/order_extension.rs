@@ -7,6 +7,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::commerce::PurchaseCancellation;
+use crate::contact::ContactDetails;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
 use crate::packages::PackageSale;
@@ -31,6 +32,10 @@ pub struct OrderExtension {
     #[stored(since = 21)]
     #[serde(default)]
     pub is_subscription_ended: bool,
+    /// The details that staff or an import entered for the buyer. A checkout cannot set them.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub contact: ContactDetails,
 }
 
 impl OrderExtension {
@@ -41,6 +46,7 @@ impl OrderExtension {
         card_message: String::new(),
         cancellation: None,
         is_subscription_ended: false,
+        contact: ContactDetails::EMPTY,
     };
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -49,7 +55,14 @@ impl OrderExtension {
 
     /// Adds a checkout's `input` to the fields that the ledger has set for the new order.
     pub(crate) fn with_input(self, input: Self) -> Self {
-        let Self { taken_by, package: _, card_message, cancellation: _, is_subscription_ended: _ } = input;
+        let Self {
+            taken_by,
+            package: _,
+            card_message,
+            cancellation: _,
+            is_subscription_ended: _,
+            contact: _,
+        } = input;
         Self {
             taken_by: self.taken_by.or(taken_by),
             card_message: if self.card_message.is_empty() { card_message } else { self.card_message },
@@ -60,8 +73,12 @@ impl OrderExtension {
     /// Removes personal data. `clear` empties a text that mentions an erased person. If its second argument is `true`,
     /// the text describes the buyer, and is also emptied whenever the buyer is erased.
     pub(crate) fn erase(&mut self, clear: impl Fn(&mut String, bool) -> bool) {
-        let Self { taken_by, package: _, card_message, cancellation: _, is_subscription_ended: _ } = self;
+        let Self { taken_by, package: _, card_message, cancellation: _, is_subscription_ended: _, contact } =
+            self;
         clear(card_message, true);
+        for field in contact.fields_mut() {
+            clear(&mut field.text, true);
+        }
         if let Some(name) = taken_by {
             clear(name, false);
         }
@@ -69,14 +86,16 @@ impl OrderExtension {
 
     /// Returns the fields that the new order of an exchange inherits.
     pub(crate) fn for_exchange(self) -> Self {
-        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended: _ } = self;
-        Self { taken_by, package, ..Self::default() }
+        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended: _, contact } =
+            self;
+        Self { taken_by, package, contact, ..Self::default() }
     }
 
     /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
     /// include the buyer's personal data.
     pub(crate) fn for_adoption(self) -> Self {
-        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended } = self;
+        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended, contact: _ } =
+            self;
         Self { taken_by, package, is_subscription_ended, ..Self::default() }
     }
 }

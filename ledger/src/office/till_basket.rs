@@ -12,6 +12,7 @@ use super::till::{DeviceJob, RequestedSeats, Return, Sale, Tender};
 use crate::cards::CardCredential;
 use crate::checkout::HoldOptions;
 use crate::command::{Secret, Selection};
+use crate::contact::ContactInput;
 use crate::error::FatalError;
 use crate::ids::{CardId, PackageId, PerformanceId, RenewalId, TillId};
 use crate::office::rows::OfficeRows;
@@ -83,6 +84,10 @@ pub struct BasketSale {
     pub buyer: Buyer,
     /// The seller of record.
     pub seller: String,
+    /// The buyer's details, which each new order stores.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub contact: ContactInput,
 }
 
 /// One item of a [`BasketSale`].

@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use super::{MAX_RENEWAL_SEATS, Package, PackageRefusal, count_distinct, derive_bits};
 use crate::command::{AreaRequest, SeatOrArea, Secret, Selection};
+use crate::contact::{ContactDetails, ContactInput};
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::layout::SeatIndex;
 use crate::order::Buyer;
@@ -30,6 +31,10 @@ pub struct Subscriber {
     pub buyer: Buyer,
     /// Seats of the new season's seat map, each with the key of its ticket type.
     pub seats: Vec<(SeatOrArea, String)>,
+    /// The details that an import provides.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub contact: ContactInput,
 }
 
 /// A subscriber's right to buy their seats again.
@@ -60,6 +65,10 @@ pub struct Renewal {
     pub(crate) kept: Vec<KeptSeats>,
     /// The holds of the latest attempt, which may have ended.
     pub(crate) holds: Vec<HoldId>,
+    /// The subscriber's details, which the renewed subscription inherits.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub contact: ContactDetails,
 }
 
 /// The state of a renewal.
@@ -113,7 +122,7 @@ impl Subscriber {
     /// Creates a subscriber.
     #[must_use]
     pub const fn new(buyer: Buyer, seats: Vec<(SeatOrArea, String)>) -> Self {
-        Self { buyer, seats }
+        Self { buyer, seats, contact: ContactInput { phone: None, address: None, note: None } }
     }
 
     /// Checks a subscriber before an import.
@@ -123,6 +132,7 @@ impl Subscriber {
     pub fn check(&self) -> Result<(), PackageRefusal> {
         let numbered = count_distinct(numbered_seats(&self.seats));
         let is_valid = self.buyer.is_identified()
+            && self.contact.check().is_ok()
             && (1..=MAX_RENEWAL_SEATS).contains(&self.seats.len())
             && (numbered == 0 || numbered == self.seats.len());
         if is_valid { Ok(()) } else { Err(PackageRefusal::InvalidSubscriber) }
@@ -159,6 +169,7 @@ impl Renewal {
             notices: 0,
             kept: Vec::new(),
             holds: Vec::new(),
+            contact: ContactDetails::EMPTY,
         }
     }
 
