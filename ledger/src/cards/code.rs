@@ -12,7 +12,6 @@ use crate::ids::CardId;
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 /// The length of a generated code, which has 80 random bits.
 const GENERATED_CHARS: usize = 16;
-const MIN_CHARS: usize = 4;
 const MAX_CHARS: usize = 64;
 /// Shorter codes can be guessed, so they need a PIN online.
 const SAFE_CHARS: usize = 12;
@@ -39,17 +38,18 @@ pub struct CardCredential {
 }
 
 impl CardCode {
-    /// Reads a code of 4 to 64 letters and digits. Ignores case, whitespace and hyphens, and reads O as 0, and I and L as 1.
+    /// Reads a code of up to 64 ASCII letters and digits. Ignores case, whitespace, punctuation and invisible characters,
+    /// and reads O as 0, and I and L as 1. A colon is invalid, because it separates a code from its PIN.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        let typed = text.chars().filter(|character| !character.is_whitespace() && *character != '-');
+        let typed = text.chars().filter(|character| character.is_alphanumeric() || *character == ':');
         let normalize = |character: char| match character.to_ascii_uppercase() {
             'O' => '0',
             'I' | 'L' => '1',
             other => other,
         };
         let code: String = typed.take(MAX_CHARS + 1).map(normalize).collect();
-        let is_valid = (MIN_CHARS..=MAX_CHARS).contains(&code.len())
+        let is_valid = (1..=MAX_CHARS).contains(&code.len())
             && code.bytes().all(|byte| byte.is_ascii_alphanumeric());
         is_valid.then_some(Self(code))
     }
@@ -77,7 +77,7 @@ impl CardCode {
     #[must_use]
     pub fn credential(&self, pin: &str) -> CardCredential {
         let pin = Some(pin.trim()).filter(|pin| !pin.is_empty());
-        let shown = (self.0.len() / 2).min(4);
+        let shown = (self.0.len() / 2).clamp(1, 4);
         CardCredential {
             key: CardKey(hash("marquee card key", self.0.as_bytes(), &[])),
             pin: pin.map(|pin| hash("marquee card PIN", self.0.as_bytes(), pin.as_bytes())),
@@ -114,4 +114,29 @@ fn hash(purpose: &str, first: &[u8], second: &[u8]) -> Secret {
     let mut bytes = [0; 16];
     blake3::Hasher::new_derive_key(purpose).update(first).update(second).finalize_xof().fill(&mut bytes);
     Secret(u128::from_be_bytes(bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CardCode;
+
+    #[test]
+    fn only_letters_and_digits_tell_codes_apart() {
+        let read = |text: &str| CardCode::parse(text).map(|code| code.reveal());
+        for text in ["XMAS-2026-0017", "xmas.2026/oo17.", "XMAS\u{2013}2026_0017\u{200b}", "\u{feff}«XMAS 2026\u{ad}0017»"] {
+            assert_eq!(read(text).as_deref(), Some("XMAS-2026-0017"), "{text}");
+        }
+        for text in ["", "-./", "1001:42", "MÄRZ-2026", &"7".repeat(65)] {
+            assert_eq!(read(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_printed_number_needs_a_pin_online_however_it_is_padded() {
+        for (text, suffix) in [("7", "7"), ("245", "5"), ("2026/017.........", "017")] {
+            let stored = CardCode::parse(text).unwrap().credential("");
+            assert!(!stored.accepts_online(&stored), "{text}");
+            assert_eq!(stored.suffix, suffix);
+        }
+    }
 }
