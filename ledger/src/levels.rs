@@ -174,3 +174,6 @@ pub const CARDS: Level = Level(20);
 /// From this feature level on, staff can refund all remaining dates of a purchase at once, each invoice has its own
 /// receivable, and a percentage fee stays with its performance.
 pub const WHOLE_PURCHASES: Level = Level(21);
+
+/// From this feature level on, an invoice for gift cards or passes needs no reason for a tax exemption.
+pub const CARD_INVOICES: Level = Level(21);

@@ -208,7 +208,7 @@ impl LedgerEntry<'_> {
                 Some(is_checked) => is_checked,
                 None => request.is_in_eu && self.is_new_seller(document)?,
             };
-        Ok(if is_checked { request.missing_content(order, document) } else { Vec::new() })
+        Ok(if is_checked { request.missing_content(order, document, self.level) } else { Vec::new() })
     }
 
     /// Returns whether the document's seller issued nothing at the venue below feature level 15.

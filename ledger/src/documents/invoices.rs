@@ -1,7 +1,7 @@
 //! The content that documents have from feature level 15 on, and the check of invoices against article 226 of the VAT
 //! Directive (2006/112/EC).
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use super::{Document, DocumentCommand, DocumentNumber, DocumentRequest, InvoiceSettings, TaxDescription};
@@ -10,6 +10,7 @@ use crate::commerce::Tender;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, OrganizationId};
 use crate::office::rows::OfficeRows;
+use crate::levels;
 use crate::order::Order;
 use crate::pricing::{LineKind, Percent};
 use crate::read::Reader;
@@ -125,7 +126,9 @@ impl InvoiceRequest {
     }
 
     /// Checks the content that people must enter. The ledger supplies the rest.
-    pub(crate) fn missing_content(&self, order: &Order, invoice: &Document) -> Vec<MissingContent> {
+    pub(crate) fn missing_content(&self, order: &Order, invoice: &Document, level: Level) -> Vec<MissingContent> {
+        // A card is a means of payment, and the supply is taxed when it is spent.
+        let sells_cards = order.is_card_sale() && level >= levels::CARD_INVOICES;
         let lacks_exemption = invoice.lines.iter().any(|line| {
             let ordered = order.lines().get(line.position as usize);
             // A donation pays for no supply, so it needs no exemption.
@@ -141,7 +144,7 @@ impl InvoiceRequest {
             (invoice.heading.street_address.is_empty(), MissingContent::SellerAddress),
             (invoice.heading.tax_number.is_empty(), MissingContent::SellerTaxNumber),
             (recipient_parts.count() < 2, MissingContent::BillingAddress),
-            (lacks_exemption, MissingContent::TaxExemption),
+            (lacks_exemption && !sells_cards, MissingContent::TaxExemption),
         ];
         checks.into_iter().filter_map(|(is_missing, content)| is_missing.then_some(content)).collect()
     }
