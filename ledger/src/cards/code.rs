@@ -49,8 +49,8 @@ impl CardCode {
             other => other,
         };
         let code: String = typed.take(MAX_CHARS + 1).map(normalize).collect();
-        let is_valid = (1..=MAX_CHARS).contains(&code.len())
-            && code.bytes().all(|byte| byte.is_ascii_alphanumeric());
+        let is_valid =
+            (1..=MAX_CHARS).contains(&code.len()) && code.bytes().all(|byte| byte.is_ascii_alphanumeric());
         is_valid.then_some(Self(code))
     }
 
@@ -123,7 +123,12 @@ mod tests {
     #[test]
     fn only_letters_and_digits_tell_codes_apart() {
         let read = |text: &str| CardCode::parse(text).map(|code| code.reveal());
-        for text in ["XMAS-2026-0017", "xmas.2026/oo17.", "XMAS\u{2013}2026_0017\u{200b}", "\u{feff}«XMAS 2026\u{ad}0017»"] {
+        for text in [
+            "XMAS-2026-0017",
+            "xmas.2026/oo17.",
+            "XMAS\u{2013}2026_0017\u{200b}",
+            "\u{feff}«XMAS 2026\u{ad}0017»",
+        ] {
             assert_eq!(read(text).as_deref(), Some("XMAS-2026-0017"), "{text}");
         }
         for text in ["", "-./", "1001:42", "MÄRZ-2026", &"7".repeat(65)] {

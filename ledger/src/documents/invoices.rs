@@ -9,8 +9,8 @@ use crate::command::Command;
 use crate::commerce::Tender;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId, OrganizationId};
-use crate::office::rows::OfficeRows;
 use crate::levels;
+use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::pricing::{LineKind, Percent};
 use crate::read::Reader;
@@ -126,7 +126,12 @@ impl InvoiceRequest {
     }
 
     /// Checks the content that people must enter. The ledger supplies the rest.
-    pub(crate) fn missing_content(&self, order: &Order, invoice: &Document, level: Level) -> Vec<MissingContent> {
+    pub(crate) fn missing_content(
+        &self,
+        order: &Order,
+        invoice: &Document,
+        level: Level,
+    ) -> Vec<MissingContent> {
         // A card is a means of payment, and the supply is taxed when it is spent.
         let sells_cards = order.is_card_sale() && level >= levels::CARD_INVOICES;
         let lacks_exemption = invoice.lines.iter().any(|line| {

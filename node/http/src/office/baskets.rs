@@ -1,11 +1,11 @@
 //! The `basket` of a till's trade or quote: several performances, packages, gift cards and passes.
 
 use marquee_ledger::basket::MAX_HOLDS;
-use marquee_ledger::cards::CardCredential;
+use marquee_ledger::cards::{CardCredential, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::office::till::RequestedSeats;
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade};
 use marquee_ledger::{PackageId, PerformanceId, RenewalId};
-use marquee_services::selling::gift_cards::parse_code;
+use marquee_services::selling::gift_cards::{count_preprinted_code, find_card_for_clerk, parse_code};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -110,7 +110,7 @@ impl TillBasketForm {
             Self::Credit(back) => BasketTrade::Credit(back.into_return()?),
             Self::Exchange(form) => {
                 let (sale, _shop) = form.sale.to_sale(&at.app, &at.key, at.texts)?;
-                let cards = form.gift_cards.iter().map(|code| credential(code)).collect::<Result<_, _>>()?;
+                let cards = paying_cards(at, &form.gift_cards)?;
                 let back = form.back.into_return()?;
                 exchanged_order(&at.app, at.till.office(), Some(back.order), Some(sale.performance))?;
                 BasketTrade::Exchange(Box::new(sale), back, cards)
@@ -120,7 +120,8 @@ impl TillBasketForm {
 }
 
 impl TillBasketSaleForm {
-    fn to_sale(&self, TillContext { app, key, texts, .. }: &TillContext) -> Result<BasketSale, Problem> {
+    fn to_sale(&self, at: &TillContext) -> Result<BasketSale, Problem> {
+        let TillContext { app, key, texts, .. } = at;
         let dates: usize = self.packages.iter().map(|package| package.dates.len().max(1)).sum();
         if self.tickets.len() + dates + self.cards.len() > MAX_HOLDS {
             return Err(Problem::new(kinds::BASKET_LIMIT));
@@ -146,18 +147,32 @@ impl TillBasketSaleForm {
         }
         for card in &self.cards {
             let invalid =
-                |_unknown| Problem::invalid("/basket/sale/cards", "a code has 4 to 64 letters and digits");
-            let code = card.code.as_deref().map(credential).transpose().map_err(invalid)?;
-            basket.items.push(BasketItem::Card(card.product_id, card.amount, code));
+                |_unknown| Problem::invalid("/basket/sale/cards", "a code has up to 64 letters and digits");
+            let code = card.code.as_deref().map(parse_code).transpose().map_err(invalid)?;
+            if let Some(code) = &code {
+                count_preprinted_code(&app.selling, at.till.office().venue(), &at.clerk.name, code)?;
+            }
+            basket.items.push(BasketItem::Card(
+                card.product_id,
+                card.amount,
+                code.map(|code| code.credential("")),
+            ));
         }
-        basket.cards = self.gift_cards.iter().map(|code| credential(code)).collect::<Result<_, _>>()?;
+        basket.cards = paying_cards(at, &self.gift_cards)?;
         basket.buyer = till_buyer(app, self.name.as_deref(), self.email.as_deref(), *texts)?;
         basket.seller = app.selling.seller_name();
         Ok(basket)
     }
 }
 
-/// A till needs no PIN.
-fn credential(code: &str) -> Result<CardCredential, Problem> {
-    Ok(parse_code(code)?.credential(""))
+/// Hashes the codes without a PIN. A wrong one is only counted: the ledger rejects it, unless the request is a retry.
+fn paying_cards(at: &TillContext, entered: &[String]) -> Result<Vec<CardCredential>, Problem> {
+    let mut cards = Vec::new();
+    // One card too many is enough for the ledger to reject the payment.
+    for text in entered.iter().take(MAX_CARDS_PER_PAYMENT + 1) {
+        let code = parse_code(text)?;
+        let _found = find_card_for_clerk(&at.app.selling, at.till.office().venue(), &at.clerk.name, &code)?;
+        cards.push(code.credential(""));
+    }
+    Ok(cards)
 }

@@ -8,7 +8,7 @@ use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::packages::{PackageKind, PackageOffer};
 use marquee_ledger::{Currency, PackageId, PerformanceId, RenewalId};
 use marquee_services::office::{office_level, read_ledger, search};
-use marquee_services::selling::gift_cards::parse_code;
+use marquee_services::selling::gift_cards::{find_card_for_clerk, parse_code};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -252,9 +252,7 @@ async fn check_balance_at_till(
     Json(form): Json<TillBalanceForm>,
 ) -> Result<axum::Json<TillBalance>, Problem> {
     let venue = own_venue(&at)?;
-    let entered = parse_code(&form.code)?.credential("");
-    let replica = &at.app.replica;
-    let state = read_ledger(replica, |ledger| ledger.find_card(venue, &entered, false, replica.now_ms()))??;
+    let state = find_card_for_clerk(&at.app.selling, venue, &at.clerk.name, &parse_code(&form.code)?)??;
     if state.status != CardStatus::Active {
         return Err(CardRefusal::Unusable(state.status).into());
     }

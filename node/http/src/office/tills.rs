@@ -285,7 +285,7 @@ pub(super) fn till_buyer(
 pub(super) struct TillContext {
     pub(super) app: App,
     pub(super) till: TillId,
-    clerk: AuthorizedStaff,
+    pub(super) clerk: AuthorizedStaff,
     pub(super) key: IdempotencyKey,
     pub(super) texts: Texts,
 }

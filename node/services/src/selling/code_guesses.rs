@@ -53,6 +53,10 @@ pub(super) enum Guesser {
     CardVisitor(u128),
     /// All clients that enter a PIN for a venue's card, by the hash of its code.
     CardPin(u32, u128),
+    /// A clerk who enters cards at a venue, by the hash of the clerk's name.
+    Clerk(u32, u128),
+    /// The same, for the codes of preprinted cards to sell.
+    SellingClerk(u32, u128),
 }
 
 struct WrongCodes {

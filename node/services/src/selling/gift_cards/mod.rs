@@ -2,6 +2,7 @@
 //!
 //! A code is hashed as soon as it is parsed, and no problem repeats it, so it reaches no command or log.
 
+mod clerks;
 mod entry;
 mod management;
 
@@ -11,6 +12,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
 
+pub use self::clerks::{count_preprinted_code, find_card_for_clerk};
 pub(crate) use self::entry::enter_cards;
 pub use self::entry::{card_balance, quote_cards};
 pub(crate) use self::management::refund_to_credit;
