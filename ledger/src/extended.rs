@@ -23,6 +23,7 @@ use crate::ids::{
 use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, ImportRefusal, RowVerdict};
 use crate::lost_payments::RecoveryCommand;
 use crate::migration::{MergeStep, MoveDecision, OrderImport};
+use crate::money::Money;
 use crate::office::OfficeCommand;
 use crate::office::allotment::RecoveredSales;
 use crate::office::member::MemberCommand;
@@ -404,7 +405,7 @@ pub enum ExtendedOutcome {
     /// The card after a [`CardCommand`].
     #[stored(since = 20)]
     Card(Box<CardState>),
-    /// Whether each card of an import was new.
+    /// Whether each card of an import was added, or each card of a corrected import was updated.
     #[stored(since = 20)]
     CardsImported(Vec<bool>),
     /// The decision about a migration that is now in force.
@@ -422,6 +423,9 @@ pub enum ExtendedOutcome {
     /// The import after one step of its undo.
     #[stored(since = 18)]
     ImportUndone(Box<ImportRecord>),
+    /// The balance of each card that was written off.
+    #[stored(since = 21)]
+    CardsWrittenOff(Vec<Money>),
 }
 
 /// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.

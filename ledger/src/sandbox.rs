@@ -8,7 +8,8 @@
 //!
 //! [Imported orders](crate::imported_orders) are real. They keep their ids and the state of their tickets, so no barcode
 //! or ticket code starts or stops working. Only their money is booked again, in `apply/kept_imports.rs`.
-//! Imported cards are real too. They keep their codes and blocks, and return to their imported balances.
+//! Imported cards are real too. They keep their codes and blocks, and return to their imported or last
+//! corrected balances.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,7 +104,8 @@ pub(crate) enum AtGoLive {
     Keep,
     /// The row's item is an order or one of its tickets. The row stays if that order does.
     KeepWithOrder,
-    /// An imported card stays with its codes and the first entry of its history, unless it was written off.
+    /// An imported card stays with its codes and the first entry of its history, unless it was written off and not
+    /// corrected since.
     KeepWithCard,
     Remove,
 }
@@ -207,9 +209,10 @@ impl Reader<'_> {
         let entry = if kind == Card::KIND {
             let card: Card = record::decode(bytes)?;
             let first = history_key(card.id, 0);
-            if card.origin == CardOrigin::Imported
-                && self.card_history(&card, usize::MAX)?.iter().all(|entry| entry.event != CardEvent::Expired)
-            {
+            let history = self.card_history(&card, usize::MAX)?;
+            let mut events = history.iter().map(|entry| entry.event);
+            let latest = events.find(|event| matches!(event, CardEvent::Expired | CardEvent::Corrected));
+            if card.origin == CardOrigin::Imported && latest != Some(CardEvent::Expired) {
                 kept.insert((office, first), card.id);
             }
             first

@@ -99,6 +99,8 @@ accounts! {
     CardGrants = "gift_cards_granted" since 20,
     /// The income from balances that will never be spent.
     ExpiredCards = "gift_cards_expired" since 20,
+    /// The amounts that staff added to or took from the balances of cards that were not imported.
+    CardCorrections = "gift_cards_corrected" since 21,
 }
 
 /// A payment method. It extends the exhaustive [`PaymentMethod`].
@@ -202,6 +204,7 @@ impl Account {
             ChargeKind::CashDifference => Self::DrawerDifferences,
             ChargeKind::CardGrant => Self::CardGrants,
             ChargeKind::CardExpiry => Self::ExpiredCards,
+            ChargeKind::CardCorrection => Self::CardCorrections,
         }
     }
 }

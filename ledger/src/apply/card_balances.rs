@@ -114,7 +114,7 @@ impl LedgerEntry<'_> {
         result
     }
 
-    /// Rejects taking back sold cards whose value is spent or reserved.
+    /// Rejects taking back sold cards whose value is spent, reserved, corrected or paid out.
     pub(super) fn check_cards_unspent(&self, order: &Order, tickets: &[usize]) -> Result<(), ApplyError> {
         if order.kind().is_admission() {
             return Ok(());
@@ -124,7 +124,7 @@ impl LedgerEntry<'_> {
                 continue;
             };
             let state = self.card_rows().get(CardId::sold_as(order.id.ticket(index)))?;
-            if state.is_some_and(|state| state.available < line.open().gross()) {
+            if state.is_some_and(|state| state.card.is_adjusted || state.available < line.open().gross()) {
                 return Err(Prohibition::TicketUsed.into());
             }
         }
@@ -247,7 +247,8 @@ impl LedgerEntry<'_> {
                 card.is_replaced = other.is_replaced;
                 self.save_code(&card)?;
             }
-            card.is_blocked |= other.is_blocked;
+            // A correction or payout is not adopted, so staff must repeat it before the card pays again.
+            card.is_blocked |= other.is_blocked || (other.is_adjusted && !card.is_adjusted);
             self.save_card(&card)?;
         }
         Ok(())

@@ -4,7 +4,8 @@ use super::{ExtendedCommandResult, LedgerEntry};
 use crate::accounting::TaxClass;
 use crate::cards::{
     Card, CardAction, CardCode, CardCommand, CardCredential, CardEntry, CardEvent, CardOfCode, CardOrigin,
-    CardRefusal, CardRows, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT, MAX_REASON_CHARS, history_key,
+    CardRefusal, CardRows, CardState, CardTerms, ImportedCard, MAX_CARDS_PER_IMPORT, MAX_REASON_CHARS,
+    history_key,
 };
 use crate::command::Secret;
 use crate::commerce::{
@@ -39,26 +40,41 @@ impl<'a> LedgerEntry<'a> {
             return refuse(0, CardRefusal::Invalid);
         }
         let cause = CardCause { order: None, by: Initiator::Account(command.by), reason: &command.reason };
-        let id = match &command.action {
-            CardAction::Import(cards) => return self.import_cards(command, cards, cause),
-            CardAction::Issue(terms, _secret) if !terms.is_valid() => return refuse(0, CardRefusal::Invalid),
+        match &command.action {
+            CardAction::Import(cards) => self.import_cards(command, cards, cause),
+            CardAction::Reimport(cards) => self.reimport_cards(command, cards, cause),
+            CardAction::WriteOffExpired(ids) => self.write_off_expired_cards(command, ids, cause),
+            CardAction::Issue(terms, _secret) if !terms.is_valid() => refuse(0, CardRefusal::Invalid),
             CardAction::Issue(terms, secret) => {
                 let mut card = self.draft_card(command, terms, *secret);
                 self.journal_card_charge(&card, ChargeKind::CardGrant, -terms.amount, cause.by)?;
                 self.save_code(&card)?;
                 self.change_card(&mut card, CardEvent::Issued, terms.amount, cause)?;
-                card.id
+                self.card_outcome(card.id)
             }
-            CardAction::SetBlocked(id, _) | CardAction::Replace(id, _) | CardAction::Expire(id) => {
-                let is_own =
-                    |card: &Card| id.partition() == command.venue && card.seller == Some(command.seller);
-                let Some(card) = self.load_card(*id)?.filter(is_own) else {
-                    return refuse(0, CardRefusal::Unknown);
-                };
-                self.edit_card(card, &command.action, cause)?;
-                *id
-            }
-        };
+            CardAction::SetBlocked(id, _)
+            | CardAction::Replace(id, _)
+            | CardAction::Expire(id)
+            | CardAction::Correct(id, _)
+            | CardAction::PayOut(id, _)
+            | CardAction::Extend(id, _) => match self.own_card(command, *id)? {
+                Some(state) => self.edit_card(state, &command.action, cause),
+                None => refuse(0, CardRefusal::Unknown),
+            },
+        }
+    }
+
+    /// Returns a card if it belongs to the command's venue and seller.
+    pub(super) fn own_card(
+        &self,
+        command: &CardCommand,
+        id: CardId,
+    ) -> Result<Option<CardState>, FatalError> {
+        let state = self.card_rows().get(id)?;
+        Ok(state.filter(|state| id.partition() == command.venue && state.card.seller == Some(command.seller)))
+    }
+
+    pub(super) fn card_outcome(&self, id: CardId) -> ExtendedCommandResult {
         let state = self.card_rows().get(id)?.ok_or_else(|| missing(id))?;
         Ok(Ok(ExtendedOutcome::Card(Box::new(state))))
     }
@@ -141,14 +157,20 @@ impl<'a> LedgerEntry<'a> {
         self.change_card(&mut card, CardEvent::Replaced, 0, cause)
     }
 
-    /// Returns a card to its imported balance, after going live has emptied the journal and its later history.
+    /// Returns a card to its imported or last corrected balance, after going live has emptied the journal and its later
+    /// history.
     pub(super) fn keep_imported_card(&mut self, id: CardId) -> Result<(), FatalError> {
         let Some(card) = self.load_card(id)? else { return Ok(()) };
-        let import = self
+        let mut import = self
             .tables
             .offices
             .one::<CardEntry>(office_of(&card), history_key(id, 0))?
             .ok_or_else(|| missing(id))?;
+        if let Some(balance) = card.corrected_balance {
+            import.amount = balance;
+            import.balance = balance;
+            self.tables.offices.put_record(office_of(&card), history_key(id, 0), &import)?;
+        }
         self.journal_card_import(&card, import.amount, import.by)?;
         self.save_card(&Card {
             balance: import.amount,
@@ -156,38 +178,47 @@ impl<'a> LedgerEntry<'a> {
             reservations: Vec::new(),
             visits: Vec::new(),
             entries: 1,
+            is_adjusted: false,
+            corrections: 0,
             ..card
         })
     }
 
+    pub(super) fn write_off_card(&mut self, mut card: Card, cause: CardCause<'_>) -> Result<(), FatalError> {
+        let balance = card.balance;
+        card.expires_at_ms = Some(card.expires_at_ms.unwrap_or(u64::MAX).min(self.at.now_ms));
+        self.journal_card_charge(&card, ChargeKind::CardExpiry, balance, cause.by)?;
+        self.change_card(&mut card, CardEvent::Expired, -balance, cause)
+    }
+
     fn edit_card(
         &mut self,
-        mut card: Card,
+        state: CardState,
         action: &CardAction,
         cause: CardCause<'_>,
-    ) -> Result<(), FatalError> {
-        match *action {
-            CardAction::SetBlocked(_id, is_blocked) if is_blocked != card.is_blocked => {
-                card.is_blocked = is_blocked;
-                let event = if is_blocked { CardEvent::Blocked } else { CardEvent::Unblocked };
-                self.change_card(&mut card, event, 0, cause)
+    ) -> ExtendedCommandResult {
+        let id = state.card.id;
+        match action {
+            CardAction::Correct(_id, correction) => return self.correct_card(state, correction, cause),
+            CardAction::PayOut(_id, payout) => return self.pay_out_card(state, payout, cause),
+            CardAction::Extend(_id, expires_at_ms) => return self.extend_card(state, *expires_at_ms, cause),
+            CardAction::SetBlocked(_id, is_blocked) if *is_blocked != state.card.is_blocked => {
+                let event = if *is_blocked { CardEvent::Blocked } else { CardEvent::Unblocked };
+                self.change_card(&mut Card { is_blocked: *is_blocked, ..state.card }, event, 0, cause)?;
             }
             CardAction::Replace(_id, secret) => {
-                card.is_replaced = true;
-                card.is_blocked = false;
-                self.replace_card_code(card, secret, cause)
+                let card = Card { is_replaced: true, is_blocked: false, ..state.card };
+                self.replace_card_code(card, *secret, cause)?;
             }
-            CardAction::Expire(_id) if card.balance > 0 => {
-                let balance = card.balance;
-                card.expires_at_ms = Some(card.expires_at_ms.unwrap_or(u64::MAX).min(self.at.now_ms));
-                self.journal_card_charge(&card, ChargeKind::CardExpiry, balance, cause.by)?;
-                self.change_card(&mut card, CardEvent::Expired, -balance, cause)
-            }
+            CardAction::Expire(_id) if state.card.balance > 0 => self.write_off_card(state.card, cause)?,
             CardAction::SetBlocked(..)
             | CardAction::Expire(_)
             | CardAction::Issue(..)
-            | CardAction::Import(_) => Ok(()),
+            | CardAction::Import(_)
+            | CardAction::Reimport(_)
+            | CardAction::WriteOffExpired(_) => {}
         }
+        self.card_outcome(id)
     }
 
     fn import_cards(
@@ -231,14 +262,22 @@ impl<'a> LedgerEntry<'a> {
         }
     }
 
-    fn journal_card_import(&mut self, card: &Card, amount: i64, by: Initiator) -> Result<(), FatalError> {
+    pub(super) fn journal_card_import(
+        &mut self,
+        card: &Card,
+        amount: i64,
+        by: Initiator,
+    ) -> Result<(), FatalError> {
+        if amount == 0 {
+            return Ok(());
+        }
         let mut transaction = self.card_transaction(card, -amount, by);
         transaction.movements.push(Movement::new(Tender::Elsewhere, amount));
         self.append_transaction(card.id.partition(), &transaction)
     }
 
     /// Journals `income` that lowers the liability for a card. An expense is negative.
-    fn journal_card_charge(
+    pub(super) fn journal_card_charge(
         &mut self,
         card: &Card,
         kind: ChargeKind,
@@ -258,7 +297,7 @@ impl<'a> LedgerEntry<'a> {
         self.append_transaction(card.id.partition(), &transaction)
     }
 
-    fn card_transaction(&self, card: &Card, debit: i64, by: Initiator) -> Transaction {
+    pub(super) fn card_transaction(&self, card: &Card, debit: i64, by: Initiator) -> Transaction {
         let seller = Seller { organization: card.seller, host: None };
         Transaction {
             movements: vec![Movement::of_card(card.id, debit)],
@@ -275,6 +314,6 @@ const fn office_of(card: &Card) -> u128 {
     OfficeId::for_venue(card.id.partition()).0
 }
 
-fn refuse(index: u16, reason: CardRefusal) -> ExtendedCommandResult {
+pub(super) fn refuse(index: u16, reason: CardRefusal) -> ExtendedCommandResult {
     Ok(Err(ExtendedRefusal::Card { index, reason }))
 }

@@ -67,6 +67,7 @@ mod buyer_changes;
 mod campaigns;
 mod card_balances;
 mod card_checkout;
+mod card_corrections;
 mod card_products;
 mod cards;
 mod code_access;

@@ -46,6 +46,46 @@ pub enum CardAction {
     /// Ends a card's validity, and books its balance as income.
     #[stored(since = 20)]
     Expire(CardId),
+    /// Sets a card's balance.
+    #[stored(since = 21, fields = 2)]
+    Correct(CardId, BalanceCorrection),
+    /// Records that the holder received some of the balance outside Marquee.
+    #[stored(since = 21, fields = 2)]
+    PayOut(CardId, CardPayout),
+    /// Sets a later expiry time in Unix milliseconds, or none.
+    #[stored(since = 21, fields = 2)]
+    Extend(CardId, Option<u64>),
+    /// Gives [unused](super::CardDifference::can_update) imported cards the values of a corrected file, and skips all other
+    /// rows. A row with the amount 0 only empties its card.
+    #[stored(since = 21)]
+    Reimport(Vec<ImportedCard>),
+    /// Writes off those of the cards that [await it](super::CardState::awaits_write_off).
+    #[stored(since = 21)]
+    WriteOffExpired(Vec<CardId>),
+}
+
+/// A new balance for a card. Amounts are in minor units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 21, fields = 2)]
+#[non_exhaustive]
+pub struct BalanceCorrection {
+    /// The balance that the caller saw. The correction fails if the card has another one.
+    pub previous: i64,
+    /// The new balance, including reserved amounts.
+    pub balance: i64,
+}
+
+/// Money that a card's holder received. Amounts are in minor units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 21, fields = 3)]
+#[non_exhaustive]
+pub struct CardPayout {
+    /// The balance that the caller saw. The payout fails if the card has another one.
+    pub previous: i64,
+    /// At most the [payable](super::CardState::payable) amount.
+    pub amount: i64,
+    /// Whether it was cash from outside the tills' drawers. Otherwise it left the bank account.
+    pub is_cash: bool,
 }
 
 /// The value and validity of a new card.
@@ -126,6 +166,48 @@ pub enum CardRefusal {
     #[error("the code is already in use")]
     #[stored(since = 20)]
     CodeTaken,
+    /// The card no longer has the balance that the caller saw.
+    #[error("the card's balance has changed")]
+    #[stored(since = 21)]
+    BalanceChanged,
+    /// A correction would take the part of a pending payment.
+    #[error("a pending payment has reserved more than the new balance")]
+    #[stored(since = 21)]
+    Reserved,
+    /// Nobody paid for the card.
+    #[error("a card that staff issued cannot be paid out")]
+    #[stored(since = 21)]
+    StaffIssued,
+    /// The payout exceeds the [payable](super::CardState::payable) amount.
+    #[error(
+        "a payout cannot exceed the balance, or include money that is reserved or that a correction added"
+    )]
+    #[stored(since = 21)]
+    PayoutLimit,
+    /// A pass would keep a part of a visit.
+    #[error("a pass must keep a whole number of visits")]
+    #[stored(since = 21)]
+    PartialVisit,
+    /// The new expiry time is not later than both the current one and the present.
+    #[error("the new expiry must be in the future, and later than the current one")]
+    #[stored(since = 21)]
+    NotExtended,
+}
+
+impl BalanceCorrection {
+    /// Creates a correction from `previous` to `balance`.
+    #[must_use]
+    pub const fn new(previous: i64, balance: i64) -> Self {
+        Self { previous, balance }
+    }
+}
+
+impl CardPayout {
+    /// Creates a payout of `amount` from the bank account.
+    #[must_use]
+    pub const fn new(previous: i64, amount: i64) -> Self {
+        Self { previous, amount, is_cash: false }
+    }
 }
 
 impl CardCommand {

@@ -9,6 +9,7 @@
 
 mod code;
 mod command;
+mod comparison;
 mod payment;
 mod read;
 mod split;
@@ -18,7 +19,11 @@ use serde::Deserialize;
 
 pub(crate) use self::code::secret_of_sale;
 pub use self::code::{CardCode, CardCredential};
-pub use self::command::{CardAction, CardCommand, CardRefusal, CardTerms, CreditSource, ImportedCard};
+pub use self::command::{
+    BalanceCorrection, CardAction, CardCommand, CardPayout, CardRefusal, CardTerms, CreditSource,
+    ImportedCard,
+};
+pub use self::comparison::{CardComparison, CardDifference, CardField};
 pub(crate) use self::payment::ReservedCards;
 pub use self::payment::{CardPayment, CardRefund, Visit};
 pub(crate) use self::read::{CardOfCode, CardRows, history_key};
@@ -36,6 +41,8 @@ use crate::pricing::OrderLine;
 pub const MAX_CARDS_PER_PAYMENT: usize = 5;
 /// Maximum number of cards in one [import command](CardAction::Import).
 pub const MAX_CARDS_PER_IMPORT: usize = 500;
+/// Maximum number of cards in one [write-off command](CardAction::WriteOffExpired).
+pub const MAX_CARDS_PER_WRITE_OFF: usize = 200;
 /// Maximum number of visits on an issued or imported pass.
 pub const MAX_VISITS: i64 = 1_000;
 /// Maximum length of the reason for a change to a card.
@@ -80,6 +87,18 @@ pub struct Card {
     pub(crate) visits: Vec<Visit>,
     /// The number of entries in the history.
     pub(crate) entries: u32,
+    /// Whether staff have corrected the balance or paid some of it out, so that the card's sale cannot be refunded.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub is_adjusted: bool,
+    /// The sum of all corrections by staff. Nobody paid for a positive sum, so it cannot be paid out.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) corrections: i64,
+    /// The balance that the latest correction or corrected import set. Going live returns an imported card to it.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) corrected_balance: Option<i64>,
 }
 
 /// The rules of a pass. Amounts are in minor units.
@@ -186,6 +205,16 @@ named! {
         /// Staff wrote off the balance.
         Expired = "expired",
     }
+    since 21 {
+        /// Staff set the balance.
+        Corrected = "corrected",
+        /// A corrected file changed the unused card.
+        Reimported = "reimported",
+        /// Staff recorded that they paid the holder outside Marquee.
+        PaidOut = "paid_out",
+        /// Staff moved the expiry time later, or removed it.
+        Extended = "extended",
+    }
 }
 
 impl Card {
@@ -214,6 +243,9 @@ impl Card {
             reservations: Vec::new(),
             visits: Vec::new(),
             entries: 0,
+            is_adjusted: false,
+            corrections: 0,
+            corrected_balance: None,
         }
     }
 
@@ -277,5 +309,26 @@ impl CardState {
     #[must_use]
     pub fn visits_left(&self) -> Option<i64> {
         self.available.checked_div(self.card.pass?.visit_value)
+    }
+
+    /// Returns `false` while the payment for the card is missing, disputed or refunded.
+    #[must_use]
+    pub const fn is_funded(&self) -> bool {
+        !matches!(self.status, CardStatus::Pending | CardStatus::Frozen | CardStatus::Canceled)
+    }
+
+    /// Returns the most that staff can pay out, in minor units. It excludes all value that staff issued or added.
+    #[must_use]
+    pub fn payable(&self) -> i64 {
+        if self.card.origin == CardOrigin::Issued || !self.is_funded() {
+            return 0;
+        }
+        (self.available - self.card.corrections.max(0)).max(0)
+    }
+
+    /// Returns whether the card has expired with a balance that no pending payment needs.
+    #[must_use]
+    pub fn awaits_write_off(&self) -> bool {
+        self.status == CardStatus::Expired && self.card.balance > 0 && self.available == self.card.balance
     }
 }

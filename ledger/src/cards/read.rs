@@ -57,14 +57,15 @@ impl<R: OfficeRows> CardRows<'_, R> {
         if card.origin == CardOrigin::Credit || level < levels::WHOLE_PURCHASES {
             return Ok(card.origin == CardOrigin::Credit);
         }
+        Ok(self.history(card)?.iter().any(|entry| entry.event == CardEvent::Spent))
+    }
+
+    /// Returns a card's history, oldest first.
+    pub(crate) fn history(&self, card: &Card) -> Result<Vec<CardEntry>, FatalError> {
         let office = OfficeId::for_venue(card.id.partition()).0;
-        for number in 0..card.entries {
-            let entry: Option<CardEntry> = self.rows.one(office, history_key(card.id, number))?;
-            if entry.is_some_and(|entry| entry.event == CardEvent::Spent) {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        (0..card.entries)
+            .filter_map(|number| self.rows.one(office, history_key(card.id, number)).transpose())
+            .collect()
     }
 
     fn state(&self, mut card: Card) -> Result<CardState, FatalError> {

@@ -206,8 +206,12 @@ named! {
         Import = "import",
     }
     since 20 {
-        /// A card was issued, imported or written off without an order.
+        /// A card was issued, imported, corrected or written off without an order.
         CardAdjustment = "gift_card_adjustment",
+    }
+    since 21 {
+        /// A card's holder received some of its balance outside Marquee.
+        CardPayout = "gift_card_payout",
     }
 }
 
@@ -241,6 +245,10 @@ named! {
         CardGrant = "gift_card_grant",
         /// The balance of a card that will never be spent.
         CardExpiry = "gift_card_expiry",
+    }
+    since 21 {
+        /// A correction of a card that was not imported. A higher balance is negative.
+        CardCorrection = "gift_card_correction",
     }
 }
 

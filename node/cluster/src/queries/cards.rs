@@ -1,6 +1,8 @@
 //! Queries of a venue's gift cards, credit and passes.
 
-use marquee_ledger::cards::{CardCredential, CardEntry, CardRefusal, CardState};
+use marquee_ledger::cards::{
+    CardComparison, CardCredential, CardEntry, CardRefusal, CardState, ImportedCard,
+};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{OrderId, OrganizationId};
 use serde::{Deserialize, Serialize};
@@ -51,6 +53,8 @@ pub enum CardSelection {
     },
     /// No cards, but whether an import would skip each of these codes.
     Known(Vec<CardCredential>),
+    /// No cards, but how each row of a seller's import compares with the card that has its code.
+    Compare(OrganizationId, Vec<ImportedCard>),
 }
 
 /// The result of a [`CardsQuery`]. A page of a list can be empty without being the last.
@@ -67,6 +71,9 @@ pub struct CardsPage {
     pub known: Vec<bool>,
     /// The cursor of a list's next page, if there is one.
     pub next: Option<CardId>,
+    /// See [`CardSelection::Compare`]. Older versions cannot read the field.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub comparisons: Vec<CardComparison>,
 }
 
 impl CardsQuery {
@@ -121,6 +128,11 @@ impl ReadQuery for CardsQuery {
                         }
                         page.next = Some(card.id);
                     }
+                }
+            }
+            CardSelection::Compare(seller, rows) => {
+                for row in &rows {
+                    page.comparisons.push(ledger.compare_card(venue, seller, row)?);
                 }
             }
             CardSelection::Known(codes) => {
