@@ -1,6 +1,7 @@
 //! Comparing the rows of a corrected import with the cards that have their codes.
 
-use serde::{Deserialize, Serialize};
+use marquee_schema::Stored;
+use serde::Deserialize;
 
 use super::{Card, CardEvent, CardOrigin, CardRefusal, CardRows, ImportedCard};
 use crate::error::FatalError;
@@ -9,21 +10,26 @@ use crate::office::rows::OfficeRows;
 use crate::read::Reader;
 
 /// The relation of an imported row to the venue's cards.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[non_exhaustive]
 pub enum CardComparison {
     /// The venue has never had the code.
+    #[stored(since = 21)]
     New,
     /// The card has the row's values, or had them before it was spent from.
+    #[stored(since = 21)]
     Same,
     /// The code was replaced, or belongs to another seller or to a card that was not imported.
+    #[stored(since = 21)]
     Taken,
     /// The seller's imported card has other values.
+    #[stored(since = 21)]
     Differs(Box<CardDifference>),
 }
 
 /// An imported card that differs from its row in a later file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 21, fields = 3)]
 #[non_exhaustive]
 pub struct CardDifference {
     /// The card as it is now.
@@ -36,16 +42,20 @@ pub struct CardDifference {
 }
 
 /// A value of an imported card.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[non_exhaustive]
 pub enum CardField {
     /// The balance or its currency.
+    #[stored(since = 21)]
     Balance,
     /// The expiry time.
+    #[stored(since = 21)]
     Expiry,
     /// The PIN.
+    #[stored(since = 21)]
     Pin,
     /// The number of visits, or the terms of the pass.
+    #[stored(since = 21)]
     Visits,
 }
 

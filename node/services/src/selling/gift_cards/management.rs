@@ -1,21 +1,21 @@
-//! The use cases of staff: finding, issuing, importing and changing cards.
+//! The use cases of staff: finding, issuing and changing cards.
+
+use std::collections::BTreeMap;
 
 use marquee_cluster::audit_notes;
 use marquee_cluster::queries::cards::CardSelection;
 use marquee_compile_once::compile_once;
 use marquee_ledger::card_products::VISITS_MAX;
 use marquee_ledger::cards::{
-    CardAction, CardCode, CardCommand, CardEntry, CardState, CardTerms, CreditSource, ImportedCard,
-    MAX_CARDS_PER_IMPORT, PassTerms,
+    CardAction, CardCode, CardCommand, CardEntry, CardState, CardTerms, CreditSource, PassTerms,
 };
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrganizationId, RequestKey, VenueId,
+    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Money, OrganizationId, RequestKey, VenueId,
 };
 use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_texts::{Language, Texts};
 use serde::Deserialize;
-use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::query_cards;
@@ -42,8 +42,8 @@ pub enum CardChange {
 /// One seller's cards at one venue. Each method checks the caller's permission.
 #[derive(Debug, Clone, Copy)]
 pub struct VenueCards {
-    venue: u32,
-    seller: OrganizationId,
+    pub(super) venue: u32,
+    pub(super) seller: OrganizationId,
 }
 
 impl CardChange {
@@ -119,37 +119,14 @@ impl VenueCards {
         self.change(context, key, CardAction::Issue(terms, random_secret()), "issued", reason).await
     }
 
-    /// Imports the cards whose codes the venue has never had, until `deadline`. Without one, nothing is imported.
-    /// Returns the number of cards that remain to be imported.
-    ///
-    /// # Errors
-    /// If the caller may not settle balances, or the venue does not respond.
-    #[compile_once]
-    pub async fn import(
-        &self,
-        context: &RequestContext,
-        cards: &[ImportedCard],
-        deadline: Option<Instant>,
-    ) -> Result<usize, Problem> {
-        self.authorize(context, Permission::SettleBalances)?;
-        let mut remaining = 0;
-        let mut imported = 0;
-        for batch in cards.chunks(MAX_CARDS_PER_IMPORT) {
-            let codes = CardSelection::Known(batch.iter().map(|card| card.credential.clone()).collect());
-            let known = query_cards(context.replica(), self.venue, codes).await?.known;
-            let new = known.iter().filter(|is_known| !**is_known).count();
-            if new > 0 && deadline.is_some_and(|deadline| imported == 0 || Instant::now() < deadline) {
-                self.submit(context, None, CardAction::Import(batch.to_vec()), String::new()).await?;
-                imported += new;
-            } else {
-                remaining += new;
-            }
-        }
-        audit_notes::note_change(Some(self.seller), format!("cards imported: {imported}"));
-        Ok(remaining)
+    /// Adds the number and the sum of `amounts` to the audit log.
+    pub(super) fn note_sums(self, label: &str, amounts: &[Money]) {
+        let sums =
+            if amounts.is_empty() { String::new() } else { format!(", worth {}", format_sums(amounts)) };
+        audit_notes::note_change(Some(self.seller), format!("{label}: {}{sums}", amounts.len()));
     }
 
-    fn authorize(self, context: &RequestContext, permission: Permission) -> Result<(), Problem> {
+    pub(super) fn authorize(self, context: &RequestContext, permission: Permission) -> Result<(), Problem> {
         let grant = context.authorize(permission, Resource::AnyVenueOf(self.seller))?;
         if !grant.covers(self.seller.owner(), Some(self.venue)) {
             return Err(Denial::Venue.into());
@@ -173,7 +150,7 @@ impl VenueCards {
         Ok(*state)
     }
 
-    async fn submit(
+    pub(super) async fn submit(
         self,
         context: &RequestContext,
         key: Option<RequestKey>,
@@ -269,6 +246,16 @@ async fn submit(
         Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
         Err(other) => Err(Problem::unexpected(&other)),
     }
+}
+
+/// Returns the sum in each currency, for the audit log.
+pub(super) fn format_sums(amounts: &[Money]) -> String {
+    let mut sums = BTreeMap::<_, i64>::new();
+    for money in amounts {
+        *sums.entry(money.currency).or_default() += money.amount;
+    }
+    let texts = Texts::for_language(Language::English);
+    sums.into_iter().map(|(currency, sum)| texts.money(sum, currency)).collect::<Vec<_>>().join(" and ")
 }
 
 fn venue_cards_of(state: &CardState) -> Result<VenueCards, Problem> {

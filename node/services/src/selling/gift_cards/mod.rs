@@ -4,6 +4,7 @@
 
 mod clerks;
 mod entry;
+mod import;
 mod management;
 
 use marquee_cluster::queries::cards::{CardSelection, CardsPage, CardsQuery};
@@ -15,6 +16,7 @@ use marquee_state::partition::Partition;
 pub use self::clerks::{count_preprinted_code, find_card_for_clerk};
 pub(crate) use self::entry::enter_cards;
 pub use self::entry::{card_balance, quote_cards};
+pub use self::import::CardImport;
 pub(crate) use self::management::refund_to_credit;
 pub use self::management::{CardChange, VenueCards, change_card, load_card, with_visits};
 use crate::{Problem, kinds};
