@@ -7,6 +7,7 @@
 //! A card's [status](CardStatus) and reserved amount are derived from orders when it is read. A decline, an expired hold
 //! or a dispute therefore needs no write to the card.
 
+mod account;
 mod code;
 mod command;
 mod comparison;
