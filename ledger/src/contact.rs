@@ -50,7 +50,7 @@ pub struct ContactField {
     pub entered_at_ms: u64,
 }
 
-/// The field of a [`ContactInput`] that is too long or contains control characters.
+/// The reason why contact details cannot be stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
 #[non_exhaustive]
 pub enum InvalidContact {
@@ -66,6 +66,10 @@ pub enum InvalidContact {
     #[error("a staff note must be plain text of at most 1000 characters")]
     #[stored(since = 21)]
     Note,
+    /// Nobody could find or erase the details.
+    #[error("contact details need a customer with a name or an e-mail address")]
+    #[stored(since = 21)]
+    NoCustomer,
 }
 
 impl ContactInput {
@@ -111,14 +115,6 @@ impl ContactInput {
         }
         Ok(())
     }
-
-    /// Returns the details as entered at a time.
-    pub(crate) fn entered_at(&self, at_ms: u64) -> ContactDetails {
-        let [phone, address, note] = [&self.phone, &self.address, &self.note].map(|text| {
-            text.clone().map(|text| ContactField { text, entered_at_ms: at_ms.max(1) }).unwrap_or_default()
-        });
-        ContactDetails { phone, address, note }
-    }
 }
 
 impl ContactDetails {
@@ -147,7 +143,16 @@ impl ContactDetails {
         }
     }
 
-    pub(crate) const fn fields_mut(&mut self) -> [&mut ContactField; 3] {
+    /// Replaces the fields that `input` has.
+    pub(crate) fn enter(&mut self, input: &ContactInput, at_ms: u64) {
+        for (field, text) in self.fields_mut().into_iter().zip([&input.phone, &input.address, &input.note]) {
+            if let Some(text) = text {
+                *field = ContactField { text: text.clone(), entered_at_ms: at_ms.max(1) };
+            }
+        }
+    }
+
+    const fn fields_mut(&mut self) -> [&mut ContactField; 3] {
         let Self { phone, address, note } = self;
         [phone, address, note]
     }

@@ -15,6 +15,8 @@ use crate::command::{Answer, Command, Outcome, PlacedHold, Secret};
 use crate::commerce::{
     PaymentReversal, Purchase, RefundCommand, StatementCommand, StatementRefusal, TillSettlement,
 };
+use crate::contact::{ContactInput, InvalidContact};
+use crate::contact_records::ContactCorrection;
 use crate::discarded::{DiscardedCommand, DiscardedRefusal};
 use crate::documents::{InvoiceRequest, MissingContent};
 use crate::ids::{
@@ -249,6 +251,17 @@ pub enum ExtendedCommand {
     /// must check that all items have the same seller.
     #[stored(since = 20)]
     TradeAtTill(Box<TillBasket>),
+    /// Stores contact details with new comps, or with a reservation or a sale at a venue's own box office.
+    #[stored(since = 21, fields = 2)]
+    WithContact {
+        /// The command that issues, reserves or sells.
+        command: Box<Command>,
+        /// The customer's details.
+        contact: ContactInput,
+    },
+    /// Replaces a customer's contact details, and counts the changed records.
+    #[stored(since = 21)]
+    CorrectContact(Box<ContactCorrection>),
 }
 
 impl ExtendedCommand {
@@ -277,7 +290,8 @@ impl ExtendedCommand {
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
             Self::TransferTickets(transfer) => Some(transfer.order.partition()),
-            Self::WithCampaign { command, .. } => command.partition(),
+            Self::WithCampaign { command, .. } | Self::WithContact { command, .. } => command.partition(),
+            Self::CorrectContact(correction) => Some(correction.venue),
             Self::Order(placement) => Some(placement.seats.partition()),
             Self::JoinHolds { holds, .. } => holds.first().map(|(hold, _secret)| hold.partition()),
             Self::OrderHolds(request) => request.holds.first().map(|entry| entry.hold.partition()),
@@ -319,6 +333,8 @@ impl ExtendedCommand {
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
             | Self::TradeAtTill(_)
+            | Self::WithContact { .. }
+            | Self::CorrectContact(_)
             | Self::DecideMove { .. }
             | Self::OfferCards { .. }
             | Self::HoldCards(_)
@@ -365,6 +381,8 @@ impl ExtendedCommand {
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
             | Self::TradeAtTill(_)
+            | Self::WithContact { .. }
+            | Self::CorrectContact(_)
             | Self::DecideMove { .. }
             | Self::OfferCards { .. }
             | Self::HoldCards(_)
@@ -497,6 +515,10 @@ pub enum ExtendedRefusal {
     #[error("at most {0} minor units of the recorded payments can be reversed")]
     #[stored(since = 20)]
     InvalidReversal(i64),
+    /// See [`InvalidContact`].
+    #[error(transparent)]
+    #[stored(since = 21)]
+    Contact(InvalidContact),
 }
 
 marquee_schema::extends!(ExtendedOutcome: Outcome, ExtendedRefusal: Refusal);

@@ -177,3 +177,6 @@ pub const WHOLE_PURCHASES: Level = Level(21);
 
 /// From this feature level on, an invoice for gift cards or passes needs no reason for a tax exemption.
 pub const CARD_INVOICES: Level = Level(21);
+
+/// From this feature level on, orders and renewals store [contact details](crate::contact).
+pub const CONTACT_DETAILS: Level = Level(21);

@@ -75,6 +75,7 @@ mod compiled_layout;
 pub mod comps;
 pub mod connected_charge;
 pub mod contact;
+pub mod contact_records;
 pub mod debts;
 pub mod discarded;
 pub mod documents;

@@ -72,12 +72,13 @@ impl OrderExtension {
 
     /// Removes personal data. `clear` empties a text that mentions an erased person. If its second argument is `true`,
     /// the text describes the buyer, and is also emptied whenever the buyer is erased.
-    pub(crate) fn erase(&mut self, clear: impl Fn(&mut String, bool) -> bool) {
+    pub(crate) fn erase(&mut self, clear: impl Fn(&mut String, bool) -> bool, erases_buyer: bool) {
         let Self { taken_by, package: _, card_message, cancellation: _, is_subscription_ended: _, contact } =
             self;
         clear(card_message, true);
-        for field in contact.fields_mut() {
-            clear(&mut field.text, true);
+        clear(&mut contact.note.text, true);
+        if erases_buyer {
+            *contact = ContactDetails::default();
         }
         if let Some(name) = taken_by {
             clear(name, false);

@@ -10,6 +10,7 @@ use crate::answers::AnswerChange;
 use crate::bank_transfer::{PaymentEvent, PaymentEvents};
 use crate::campaigns::Campaign;
 use crate::cards::Card;
+use crate::contact::ContactDetails;
 use crate::documents::{InvoiceRequest, WaitingInvoice};
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
@@ -55,6 +56,10 @@ pub struct OrderRows {
     #[stored(since = 20)]
     #[serde(default)]
     pub(crate) cards: Vec<Card>,
+    /// Apart from `extension`, because the adopting history may have erased or replaced the buyer.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) contact: ContactDetails,
 }
 
 impl Reader<'_> {
@@ -69,10 +74,12 @@ impl Reader<'_> {
         answer_changes.iter_mut().for_each(|change| change.reason.clear());
         let funded = self.order(id)?.map(|order| self.cards_of_purchase(&order, 0)).transpose()?;
         let cards = funded.into_iter().flatten().map(|state| state.card);
+        let extension = self.order_extension(id)?;
         Ok(OrderRows {
             cards: cards.filter(|card| card.order == Some(id)).collect(),
             answer_changes,
-            extension: self.order_extension(id)?.for_adoption(),
+            contact: extension.contact.clone(),
+            extension: extension.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),
             returned_uses: returned.tickets,
             origin: self.read_office_record(office, id.0)?,

@@ -8,6 +8,7 @@ use super::ticket_limits::counted_tickets;
 use super::{CommandResult, LedgerEntry};
 use crate::change::{Change, OutboxTask};
 use crate::command::Outcome;
+use crate::contact::ContactDetails;
 use crate::discarded::{DiscardedChange, DiscardedOrder};
 use crate::erasure::{
     DeferredErasure, DeferredErasures, Erasure, ErasureScope, ExchangeOrders, RETENTION_MIN_MS, RetainedData,
@@ -410,7 +411,7 @@ impl LedgerEntry<'_> {
             self.tables.offices.put_record(order.performance.office().0, order.id.0, &row)?;
         }
         let mut extension = self.load_extension(order.id)?;
-        extension.erase(clear);
+        extension.erase(clear, erases_buyer);
         self.save_extension(order.id, &extension)?;
         let mut changes = self.load_answer_changes(order)?;
         for change in &mut changes {
@@ -524,7 +525,7 @@ fn anonymize_tickets(order: &mut Order, is_theirs: impl Fn(&Buyer) -> bool) {
 
 /// Removes a person from a discarded order, together with all of its free text.
 fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer) -> bool) {
-    let DiscardedOrder { order, hold, note, .. } = discarded;
+    let DiscardedOrder { order, hold, note, rows, .. } = discarded;
     if !order.people().any(&is_theirs) {
         return;
     }
@@ -534,12 +535,14 @@ fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer
     if is_theirs(&order.buyer) {
         (order.buyer, order.choice.marketing, order.details) = (anonymous_buyer(), None, None);
         order.customers.clear();
+        rows.contact = ContactDetails::default();
         hold.iter_mut().for_each(|hold| hold.customers.clear());
     }
     let remarks = order.postings.iter_mut().filter_map(|posting| posting.remark.as_mut());
     remarks.for_each(|remark| remark.reason.clear());
     order.refunds.iter_mut().for_each(|refund| refund.reason.clear());
     note.iter_mut().for_each(|note| note.text.clear());
+    rows.contact.note.text.clear();
 }
 
 /// Removes the holder of a transferred ticket. Returns `false` if there is none, or if the ticket has another holder

@@ -72,6 +72,10 @@ impl LedgerEntry<'_> {
         // Consent belongs to an e-mail address, so only a corrected name keeps it.
         if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
             order.choice.marketing = None;
+            // A customer who adds an e-mail address stays the same person.
+            if !order.buyer.email.is_empty() || order.buyer.name != buyer.name {
+                self.clear_contact(order.id)?;
+            }
             self.rotate_card_codes(&order, by.map_or(Initiator::Buyer, Initiator::Account))?;
             // Staff may be handing the order to another person. Buyers only correct their own e-mail address.
             if by.is_some() {

@@ -213,7 +213,7 @@ impl LedgerEntry<'_> {
         self.steps.import_purchase(self, change.purchase.as_ref(), &orders)?;
         for (adoption, order) in adoptions.iter().zip(&mut orders) {
             self.insert_final_version(adoption, order)?;
-            self.import_order_rows(order, &adoption.discarded.rows)?;
+            self.import_order_rows(order, &adoption.discarded.order.buyer, &adoption.discarded.rows)?;
             self.resume_adopted_refunds(order)?;
             if adoption.changes_order() {
                 self.notify_of_adoption(adoption.stored.as_ref(), order)?;

@@ -280,6 +280,9 @@ impl LedgerEntry<'_> {
         if let Some(source) = Campaign::new([IMPORT_GATEWAY, "", "", "", ""]) {
             self.record_campaign(&order, &source)?;
         }
+        if order.buyer.is_identified() {
+            self.enter_contact(id, &imported.contact)?;
+        }
         let notice = self.book_sale(&mut order, false)?;
         if batch.notifies {
             self.notify_buyer(&order, notice)?;

@@ -74,6 +74,7 @@ mod code_access;
 mod code_returns;
 mod commit;
 mod comps;
+mod contact;
 mod debts;
 mod declined_holds;
 mod discarded;
@@ -637,6 +638,10 @@ impl LedgerEntry<'_> {
                 placement.campaign = Some(campaign.clone());
                 self.place_order(&placement).map(from_base)
             }
+            ExtendedCommand::WithContact { command, contact } => {
+                self.apply_with_contact(command, contact).map(from_base)
+            }
+            ExtendedCommand::CorrectContact(correction) => self.correct_contact(correction).map(from_base),
             ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),
             ExtendedCommand::JoinHolds { holds, extend } => self.join_holds(holds, *extend),
             ExtendedCommand::OrderHolds(request) => self.order_holds(request),

@@ -191,6 +191,9 @@ impl LedgerEntry<'_> {
             ..new_order(id, &purchase, terms, payment, now_ms)
         };
         self.copy_card_message(&order)?;
+        if hold.is_reservation() {
+            self.inherit_hold_contact(hold.performance, hold_id, id)?;
+        }
         if let Some(replacement) = &hold.exchange {
             self.join_purchase(&mut order, (**replacement).clone())?;
         }

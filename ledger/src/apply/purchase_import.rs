@@ -8,7 +8,7 @@ use crate::error::FatalError;
 use crate::lost_payments::TaskHistories;
 use crate::office::rows::OfficeRows;
 use crate::office::till_tax::RefundTax;
-use crate::order::Order;
+use crate::order::{Buyer, Order};
 use crate::order_rows::OrderRows;
 use crate::refusal::Refusal;
 use crate::tables;
@@ -58,8 +58,14 @@ impl LedgerEntry<'_> {
         Ok(transactions)
     }
 
-    /// Stores the rows of an adopted order, whose promo code uses must be counted already.
-    pub(super) fn import_order_rows(&mut self, order: &Order, rows: &OrderRows) -> Result<(), FatalError> {
+    /// Stores the rows of an adopted order, whose promo code uses must be counted already. `buyer` is its buyer in the
+    /// other history.
+    pub(super) fn import_order_rows(
+        &mut self,
+        order: &Order,
+        buyer: &Buyer,
+        rows: &OrderRows,
+    ) -> Result<(), FatalError> {
         self.import_returned_uses(order, rows)?;
         self.adopt_cards(order, &rows.cards)?;
         self.import_answer_changes(order, &rows.answer_changes)?;
@@ -68,6 +74,9 @@ impl LedgerEntry<'_> {
             extension.clone_from(&rows.extension);
         }
         extension.is_subscription_ended |= rows.extension.is_subscription_ended;
+        if order.buyer.is_customer(&buyer.email) && !self.is_erasure_requested(order)? {
+            extension.contact.merge(&rows.contact);
+        }
         self.save_extension(order.id, &extension)?;
         if let Some(campaign) = &rows.campaign {
             self.record_campaign(order, campaign)?;

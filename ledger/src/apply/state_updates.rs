@@ -8,6 +8,7 @@ use super::{ApplyError, LedgerEntry};
 use crate::basket::JoinedHold;
 use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};
 use crate::command::{PricedSeat, SeatOrArea};
+use crate::contact::ContactDetails;
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
@@ -148,6 +149,9 @@ impl LedgerEntry<'_> {
         }
         if hold.holder == RESERVATION_HOLDER {
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
+            if self.level >= levels::CONTACT_DETAILS {
+                self.tables.offices.delete_record::<ContactDetails>(hold.performance.0, id.0)?;
+            }
             if self.load_payment_link(id, hold)?.is_some() {
                 self.tables.offices.delete_record::<PaymentLink>(hold.performance.0, id.0)?;
             }

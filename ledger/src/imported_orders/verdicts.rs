@@ -94,6 +94,7 @@ impl<R: OfficeRows> ImportTarget<'_, R> {
         }
         let texts = [&order.reference, &order.buyer.name, &order.buyer.email, &order.buyer.language];
         if order.reference.is_empty()
+            || order.contact.check().is_err()
             || order.tickets.len() > MAX_BATCH_TICKETS
             || texts.iter().any(|text| text.len() > MAX_TEXT_BYTES)
         {

@@ -26,6 +26,7 @@ use crate::campaigns::CampaignOrder;
 use crate::card_products::HeldCardMessage;
 use crate::cards::{Card, CardEntry, CardOfCode, ReservedCards};
 use crate::commerce::{Purchase, Seller, StatementEntry, Transaction};
+use crate::contact::ContactDetails;
 use crate::discarded::DiscardedChange;
 use crate::documents::{
     Document, DocumentDetails, DocumentSeries, InvoiceRequest, OrderDocuments, WaitingInvoice,
@@ -83,6 +84,7 @@ kinds! {
     5 Remove DeviceJob; // till, receipt number
     6 Remove Reservation; // performance, hold
     212 Remove PaymentLink; // performance, hold
+    214 Remove ContactDetails; // performance, hold of a reservation
     213 Remove JoinedHold; // own office, hold
     7 KeepWithOrder DoorNote; // performance, order
     8 Keep AdmissionRules; // performance or own office, 0

@@ -41,7 +41,7 @@ impl LedgerEntry<'_> {
         };
         for (import, rows) in imports.iter().zip(rows).filter(|_pair| has_new_order) {
             let order = self.load_linked_order(import.order.id)?;
-            self.import_order_rows(&order, rows)?;
+            self.import_order_rows(&order, &import.order.buyer, rows)?;
         }
         Ok(outcome)
     }
@@ -79,7 +79,7 @@ impl LedgerEntry<'_> {
             self.adopt_later_version(venue, imports, record)?;
             for (import, rows) in imports.iter().zip(rows) {
                 let order = self.load_linked_order(import.order.id)?;
-                self.import_order_rows(&order, rows)?;
+                self.import_order_rows(&order, &import.order.buyer, rows)?;
             }
         }
         Ok(Outcome::Done)

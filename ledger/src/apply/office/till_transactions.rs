@@ -243,6 +243,7 @@ impl LedgerEntry<'_> {
         let (from, hold) = match source {
             SeatSource::Free | SeatSource::Allotted(_) => (FREE_SEAT, HoldId(order.0)),
             SeatSource::Reserved(id, hold, name) => {
+                self.inherit_hold_contact(performance, id, order)?;
                 self.remove_hold(id, &hold)?;
                 if made.buyer.name.is_empty() {
                     made.buyer.name = name;

@@ -142,7 +142,7 @@ impl LedgerEntry<'_> {
                 .iter()
                 .filter_map(|(_performance, hold)| basket.iter().find(|order| order.hold == *hold));
             let orders = orders.map(|order| (order.performance, order.id)).collect();
-            self.record_package_sale(&PackageSale { package, is_series, renewal, orders })?;
+            self.record_package_sale(&PackageSale { package, is_series, renewal, orders }, &basket[0].buyer)?;
         }
         Ok(())
     }

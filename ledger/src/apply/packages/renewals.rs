@@ -68,7 +68,9 @@ impl LedgerEntry<'_> {
             }
             let renewal = subscriber.renewal_id(id);
             if known.binary_search(&renewal.0).is_err() && added.iter().all(|other| other.id != renewal) {
-                added.push(Renewal::new(id, renewal, subscriber.clone(), seed));
+                let mut renewal = Renewal::new(id, renewal, subscriber.clone(), seed);
+                renewal.contact.enter(&subscriber.contact, self.at.now_ms);
+                added.push(renewal);
             }
         }
         if known.len() + added.len() > MAX_RENEWALS {
@@ -145,7 +147,8 @@ impl LedgerEntry<'_> {
                 (Some(old), Some(latest)) if old.status == RenewalStatus::Open => {
                     // The old link may have been e-mailed to a stranger.
                     let secret = Renewal::link_secret(next.id, old.id, latest.secret);
-                    self.save_renewal(&Renewal { buyer: latest.buyer, secret, notices: 0, ..old })?;
+                    let contact = self.load_extension(latest.id)?.contact;
+                    self.save_renewal(&Renewal { buyer: latest.buyer, secret, notices: 0, contact, ..old })?;
                     self.note_erased(Erased::OfficeRow);
                     next.renewal_count += 1;
                 }
@@ -273,6 +276,7 @@ impl LedgerEntry<'_> {
                 canceled.retain(|index| !active.contains(index));
             }
         }
+        let contact = self.load_extension(latest.id)?.contact;
         let terms = &self.inventory_mut(latest.performance)?.offer.terms;
         let tickets = latest.tickets.iter().enumerate().filter(|(index, _ticket)| !canceled.contains(index));
         let seats = tickets.map(|(_index, ticket)| {
@@ -284,6 +288,7 @@ impl LedgerEntry<'_> {
         let subscriber = Subscriber::new(latest.buyer.clone(), seats.collect());
         let mut renewal = Renewal::new(package, RenewalId(first.0), subscriber, latest.secret);
         renewal.previous_order = Some(first);
+        renewal.contact = contact;
         Ok(Some((renewal, (terms.hall, terms.layout_version))))
     }
 

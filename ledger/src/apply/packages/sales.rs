@@ -12,7 +12,7 @@ use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::inventory::NO_OWNER;
 use crate::office::counter_pricing::PricedSale;
 use crate::office::rows::OfficeRows;
-use crate::order::Order;
+use crate::order::{Buyer, Order};
 use crate::packages::{
     MAX_SERIES_DATES, Package, PackageDate, PackageRefusal, PackageSale, PricedSet, Renewal, RenewalStatus,
     Subscription,
@@ -74,11 +74,21 @@ impl LedgerEntry<'_> {
         Ok(CheckedPackage { package, dates, renewal, shares })
     }
 
-    /// Links the orders of a set to their package.
-    pub(in crate::apply) fn record_package_sale(&mut self, sale: &PackageSale) -> Result<(), FatalError> {
+    /// Links the orders of a set to their package. They inherit the contact details of the buyer's own renewal.
+    pub(in crate::apply) fn record_package_sale(
+        &mut self,
+        sale: &PackageSale,
+        buyer: &Buyer,
+    ) -> Result<(), FatalError> {
+        let renewal =
+            sale.renewal.map(|id| self.tables.offices.one::<Renewal>(sale.package.0, id.0)).transpose()?;
+        let is_own =
+            |renewal: &Renewal| renewal.buyer.email.is_empty() || buyer.is_customer(&renewal.buyer.email);
+        let contact = renewal.flatten().filter(is_own).map(|renewal| renewal.contact).unwrap_or_default();
         for (_performance, order) in &sale.orders {
             let mut extension = self.load_extension(*order)?;
             extension.package = Some(sale.clone());
+            extension.contact.merge(&contact);
             self.save_extension(*order, &extension)?;
         }
         Ok(())

@@ -1,5 +1,6 @@
 //! Paying for a till's basket, and booking its orders.
 
+use super::SeatSource;
 use super::basket_items::OrderDraft;
 use super::baskets::{OpenTill, ReceiptPart};
 use crate::apply::packages::CheckedPackage;
@@ -7,6 +8,7 @@ use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::basket::{FeePart, share_order_fee};
 use crate::cards::{CardRefusal, CardSplit, SaleItem, SplitRules};
 use crate::change::OrderNotice;
+use crate::contact::InvalidContact;
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{CardId, OrderId};
@@ -29,6 +31,13 @@ impl LedgerEntry<'_> {
         let request = at.request;
         let kind = request.tender.sale_kind(None)?;
         let (mut drafts, sets) = self.check_till_items(&at, &sale.items, kind)?;
+        sale.contact.check()?;
+        let has_customer = sale.buyer.is_identified()
+            || sets.iter().any(|set| set.renewal.is_some())
+            || drafts.iter().any(|draft| matches!(draft.source, SeatSource::Reserved(..)));
+        if !has_customer && !sale.contact.is_empty() {
+            return Err(InvalidContact::NoCustomer.into());
+        }
         let has_cards = !sale.cards.is_empty() || drafts.iter().any(|draft| draft.terms.is_undated());
         let given = match request.tender {
             Tender::Cash { given } | Tender::Split { given, .. } => given,
@@ -137,7 +146,11 @@ impl LedgerEntry<'_> {
         for set in sets {
             let sold =
                 set.dates.iter().filter_map(|date| orders.iter().find(|order| order.performance == date.0));
-            self.record_package_sale(&set.sale(sold.map(|order| (order.performance, order.id)).collect()))?;
+            let sold = sold.map(|order| (order.performance, order.id)).collect();
+            self.record_package_sale(&set.sale(sold), &orders[0].buyer)?;
+        }
+        for order in orders.iter().filter(|order| order.buyer.is_identified()) {
+            self.enter_contact(order.id, &sale.contact)?;
         }
         Ok(orders)
     }

@@ -49,6 +49,7 @@ impl LedgerEntry<'_> {
             ..self.build_counter_sale(order, sale, priced, Tender::Card.method(), reference, clerk)
         };
         if let SeatSource::Reserved(reserved, hold, name) = source {
+            self.inherit_hold_contact(performance, reserved, order)?;
             self.remove_hold(reserved, &hold)?;
             self.inventory_mut(performance)?.transition_seats(
                 without_prices(&sale.places),

@@ -234,6 +234,8 @@ impl LedgerEntry<'_> {
             // Otherwise the void would offset the payment instead of refunding it.
             till.unpaid.retain(|unpaid| unpaid.order != pending.sale.order);
         }
+        // The order that would have had these details is never created.
+        self.clear_contact(pending.sale.order)?;
         self.tables.offices.delete_record::<PendingExchange>(office.0, pending.sale.order.0)
     }
 

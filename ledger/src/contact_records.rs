@@ -1,0 +1,173 @@
+//! The orders and renewals that store one customer's [contact details](crate::contact), and their correction.
+
+use std::collections::BTreeSet;
+
+use marquee_schema::Stored;
+use serde::Deserialize;
+
+use crate::contact::{ContactDetails, ContactInput};
+use crate::error::FatalError;
+use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
+use crate::office::rows::{OfficeRows, group_scope};
+use crate::office::till::Reservation;
+use crate::order::{Buyer, Order};
+use crate::order_extension::OrderExtension;
+use crate::packages::{Package, Renewal, RenewalStatus};
+use crate::read::Reader;
+
+/// Maximum number of [records](ContactCorrection::records) in one correction.
+pub const MAX_CORRECTED_RECORDS: usize = 100;
+
+/// A record that names a customer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum CustomerRecord {
+    /// An order, for its buyer.
+    #[stored(since = 21)]
+    Order(OrderId),
+    /// A renewal, for its subscriber.
+    #[stored(since = 21, fields = 2)]
+    Renewal(PackageId, RenewalId),
+}
+
+/// Arguments of [`ExtendedCommand::CorrectContact`](crate::ExtendedCommand::CorrectContact).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 21, fields = 4)]
+#[non_exhaustive]
+pub struct ContactCorrection {
+    /// The venue's number.
+    pub venue: u32,
+    /// The records to change, each with the rest of its purchase and with its renewals.
+    pub records: Vec<CustomerRecord>,
+    /// The customer's e-mail address, which may be empty. Records that have another one by now stay unchanged.
+    pub email: String,
+    /// The fields to replace.
+    pub contact: ContactInput,
+}
+
+/// Records of one customer that are linked by purchases and renewals.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct LinkedRecords {
+    /// In no particular order.
+    pub orders: Vec<Order>,
+    /// Includes completed and released renewals.
+    pub renewals: Vec<Renewal>,
+    /// The newest details in these records.
+    pub contact: ContactDetails,
+}
+
+impl CustomerRecord {
+    /// Returns the venue's number.
+    #[must_use]
+    pub const fn partition(self) -> u32 {
+        match self {
+            Self::Order(id) => id.partition(),
+            Self::Renewal(package, _id) => package.partition(),
+        }
+    }
+}
+
+impl ContactCorrection {
+    /// Creates the command.
+    #[must_use]
+    pub const fn new(venue: u32, records: Vec<CustomerRecord>, email: String, contact: ContactInput) -> Self {
+        Self { venue, records, email, contact }
+    }
+}
+
+impl Buyer {
+    /// Returns whether the buyer is known, and has this e-mail address or likewise none.
+    pub(crate) fn is_customer(&self, email: &str) -> bool {
+        self.is_identified() && self.email.to_lowercase() == email.to_lowercase()
+    }
+}
+
+impl LinkedRecords {
+    /// Follows the links from `pending`. They end at a record of another buyer, or of an erased one.
+    pub(crate) fn read(
+        rows: &impl OfficeRows,
+        load: &dyn Fn(OrderId) -> Result<Option<Order>, FatalError>,
+        mut pending: Vec<CustomerRecord>,
+        email: &str,
+    ) -> Result<Self, FatalError> {
+        let mut linked = Self::default();
+        let mut seen = BTreeSet::new();
+        let mut purchases = BTreeSet::new();
+        while let Some(record) = pending.pop() {
+            if !seen.insert(record) {
+                continue;
+            }
+            match record {
+                CustomerRecord::Order(id) => {
+                    let Some(order) = load(id)?.filter(|order| order.buyer.is_customer(email)) else {
+                        continue;
+                    };
+                    let extension: OrderExtension =
+                        rows.one(order.performance.office().0, id.0)?.unwrap_or_default();
+                    if purchases.insert(order.first_order()) {
+                        let copies = order.copies_of_buyer(Some(rows), load)?;
+                        pending.extend(copies.iter().map(|copy| CustomerRecord::Order(copy.id)));
+                    }
+                    if let Some(sale) = &extension.package {
+                        pending.extend(sale.renewal.map(|id| CustomerRecord::Renewal(sale.package, id)));
+                        if let Some(first) = sale.first_order() {
+                            let all =
+                                rows.items_between::<Package>(group_scope(id.partition()), 0, u128::MAX)?;
+                            let next =
+                                |package| CustomerRecord::Renewal(PackageId(package), RenewalId(first.0));
+                            pending.extend(all.into_iter().map(next));
+                        }
+                    }
+                    linked.contact.merge(&extension.contact);
+                    linked.orders.push(order);
+                }
+                CustomerRecord::Renewal(package, id) => {
+                    let renewal = rows.one::<Renewal>(package.0, id.0)?;
+                    let Some(renewal) = renewal.filter(|renewal| renewal.buyer.is_customer(email)) else {
+                        continue;
+                    };
+                    pending.extend(renewal.previous_order.map(CustomerRecord::Order));
+                    if let RenewalStatus::Renewed(order) = renewal.status {
+                        pending.push(CustomerRecord::Order(order));
+                    }
+                    linked.contact.merge(&renewal.contact);
+                    linked.renewals.push(renewal);
+                }
+            }
+        }
+        Ok(linked)
+    }
+}
+
+/// Returns the details of a reservation. They are empty for any other hold.
+pub(crate) fn read_hold_contact(
+    rows: &impl OfficeRows,
+    performance: PerformanceId,
+    id: HoldId,
+) -> Result<ContactDetails, FatalError> {
+    let mut contact = ContactDetails::default();
+    if let Some(reservation) = rows.one::<Reservation>(performance.0, id.0)? {
+        contact.enter(&ContactInput::filled(&reservation.phone, "", ""), id.millis());
+        contact.merge(&rows.one(performance.0, id.0)?.unwrap_or_default());
+    }
+    Ok(contact)
+}
+
+/// Each query fails on a storage error or a corrupt record.
+impl Reader<'_> {
+    /// Returns the orders and renewals that belong with `record` and have this e-mail address. A customer without an
+    /// e-mail address has no others.
+    pub fn linked_records(&self, record: CustomerRecord, email: &str) -> Result<LinkedRecords, FatalError> {
+        self.with_office_table(|rows| LinkedRecords::read(rows, &|id| self.order(id), vec![record], email))
+    }
+
+    /// Returns the details of a reservation.
+    pub fn reservation_contact(
+        &self,
+        performance: PerformanceId,
+        id: HoldId,
+    ) -> Result<ContactDetails, FatalError> {
+        self.with_office_table(|rows| read_hold_contact(rows, performance, id))
+    }
+}
