@@ -275,11 +275,12 @@ pub(crate) fn price_holds(
     terms: &[Terms],
     steps: Steps,
 ) -> Result<(), FatalError> {
+    let kind = holds.first().map_or(SaleKind::Online, Hold::sale_kind);
     let mut parts = Vec::with_capacity(holds.len());
     for (hold, terms) in holds.iter_mut().zip(terms) {
         if let Some(pricing) = hold.pricing.as_deref_mut() {
             parts.push(FeePart { performance: hold.performance, terms, seats: &hold.places, pricing });
         }
     }
-    share_order_fee(rows, SaleKind::Online, &mut parts, steps)
+    share_order_fee(rows, kind, &mut parts, steps)
 }

@@ -9,7 +9,7 @@ use crate::command::{Holder, Outcome, PlacedHold, PricedSeat, Secret};
 use crate::exchange::Replacement;
 use crate::ids::{HoldId, OrderId, PerformanceId};
 use crate::money::{Currency, Money};
-use crate::pricing::{LineKind, Pricing};
+use crate::pricing::{LineKind, Pricing, SaleKind};
 use crate::quote::quote;
 
 /// An open hold. The record is deleted when the hold expires, is released or is booked.
@@ -48,6 +48,11 @@ impl Hold {
     #[must_use]
     pub fn is_reservation(&self) -> bool {
         self.holder == RESERVATION_HOLDER
+    }
+
+    /// A reservation has the box office's fees, even if it is paid online.
+    pub(crate) fn sale_kind(&self) -> SaleKind {
+        if self.is_reservation() { SaleKind::Counter } else { SaleKind::Online }
     }
 
     /// Returns the total price in minor units.

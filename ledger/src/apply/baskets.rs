@@ -25,6 +25,9 @@ use crate::terms::Terms;
 impl LedgerEntry<'_> {
     pub(super) fn join_holds(&mut self, listed: &[(HoldId, Secret)], extend: bool) -> ExtendedCommandResult {
         let mut holds = self.load_basket(listed)?;
+        if holds[0].1.is_reservation() {
+            return Err(BasketRefusal::PaidSeparately(holds[0].0).into());
+        }
         let mut earliest_ms = u64::MAX;
         let mut latest_ms = 0_u64;
         let mut limit_ms = u64::MAX;
@@ -55,7 +58,7 @@ impl LedgerEntry<'_> {
             && !request.cards.is_empty()
         {
             let hold = self.load_unordered_hold(id, secret).map_err(|error| name_hold(id, error))?;
-            if hold.exchange.is_some() || hold.is_reservation() {
+            if hold.exchange.is_some() || (hold.is_reservation() && !hold.is_package()) {
                 return self.order_alone_with_cards(request, id, hold);
             }
         }
@@ -63,6 +66,8 @@ impl LedgerEntry<'_> {
         self.check_sales_open(listed[0].0.partition())?;
         check_buyer(buyer)?;
         check_account(payment)?;
+        self.check_whole_links(holds.iter().map(|(id, hold)| (*id, hold)))?;
+        let link = self.load_payment_link(holds[0].0, &holds[0].1)?;
         let sets = self.check_complete_sets(&holds)?;
         let mut terms = Vec::with_capacity(holds.len());
         for (_id, hold) in &holds {
@@ -108,6 +113,9 @@ impl LedgerEntry<'_> {
         let status = self.start_payment(orders, &mut holds, due, metadata)?;
         for id in &ids {
             self.store_optional_data(*id, campaign.as_deref(), extension)?;
+        }
+        if let Some(link) = link {
+            self.start_link_payment(holds.iter().map(|(id, _hold)| *id).zip(ids.iter().copied()), &link)?;
         }
         let first_order = ids[0];
         ids[..=payer].rotate_left(1);
@@ -209,8 +217,12 @@ impl LedgerEntry<'_> {
             let Terms { currency, event, .. } = self.inventory(hold.performance)?.offer.terms;
             // Until an event's seller is recorded, only the node can check it.
             let seller = self.event_seller(venue, event)?.organization;
+            let is_one_link = self.load_payment_link(id, &hold)?.is_some_and(|link| {
+                (hold.is_package() && listed.len() == 1)
+                    || listed.iter().all(|(other, _secret)| link.holds.contains(other))
+            });
             if hold.exchange.is_some()
-                || hold.is_reservation()
+                || (hold.is_reservation() && !is_one_link)
                 || *basket_currency.get_or_insert(currency) != currency
                 || seller.is_some_and(|seller| *basket_seller.get_or_insert(seller) != seller)
             {
@@ -270,8 +282,8 @@ impl LedgerEntry<'_> {
             pricing: hold.pricing.as_deref(),
             tickets: hold.places.len(),
             customers: &hold.customers,
-            // A subscriber keeps all their seats, even if that is more than the ticket limit.
-            has_ticket_limit: !self.is_renewal_hold(entry.hold, hold)?,
+            // A subscriber keeps all their seats, even if that is more than the ticket limit. So does a caller.
+            has_ticket_limit: !hold.is_reservation() && !self.is_renewal_hold(entry.hold, hold)?,
             earlier: &earlier,
             total: None,
             due,

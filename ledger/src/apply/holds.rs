@@ -120,12 +120,7 @@ impl LedgerEntry<'_> {
 
     pub(super) fn release_hold(&mut self, id: HoldId, secret: Secret) -> CommandResult {
         let hold = self.load_hold_with_secret(id, secret)?;
-        if let Some(order) = hold.order {
-            return Err(Refusal::HoldOrdered { order }.into());
-        }
-        // All checks passed; no rejection past this point.
-        self.free_hold(id, &hold)?;
-        Ok(Outcome::Done)
+        self.release_with_link(id, &hold)
     }
 
     pub(super) fn extend_hold(&mut self, id: HoldId, secret: Secret) -> CommandResult {

@@ -56,6 +56,7 @@ impl LedgerEntry<'_> {
         if let Some(replacement) = hold.exchange.clone() {
             return self.order_exchange(request, id, hold, &replacement, cards);
         }
+        self.check_whole_links([(id, &hold)].into_iter())?;
         let link = self.load_payment_link(id, &hold)?;
         let OrderPlacement { buyer, payment, .. } = request;
         let proposed = ProposedOrder {
@@ -77,7 +78,7 @@ impl LedgerEntry<'_> {
             self.store_optional_data(order, request.campaign.as_deref(), &request.extension)?;
         }
         if let (Some(link), Outcome::Ordered { order, .. }) = (link, &outcome) {
-            self.start_link_payment(id, *order, link)?;
+            self.start_link_payment([(id, *order)], &link)?;
         }
         Ok(outcome)
     }
@@ -167,6 +168,7 @@ impl LedgerEntry<'_> {
         let id = OrderId(self.next_id(hold.performance));
         let now_ms = self.at.now_ms;
         let steps = self.steps;
+        let secret = self.order_secret(hold);
         let terms = &self.inventory_mut(hold.performance)?.offer.terms;
         let mut connected = payment.connected.clone();
         if let Some(connected) = &mut connected {
@@ -178,7 +180,7 @@ impl LedgerEntry<'_> {
             hold: hold_id,
             seats: hold.places.clone(),
             buyer: buyer.clone(),
-            secret: hold.secret,
+            secret,
             seller: payment.seller.clone(),
             connected,
             pricing: hold.pricing.as_ref().filter(|pricing| !pricing.is_plain()).cloned(),

@@ -83,7 +83,7 @@ impl LedgerEntry<'_> {
     /// With `areas`, the hold is also [resized](crate::checkout::HoldResize).
     pub(super) fn reprice_hold(&mut self, request: &Repricing, areas: Option<&[u16]>) -> CommandResult {
         let mut hold = self.load_unordered_hold(request.hold, request.secret)?;
-        let kind = if hold.is_reservation() { SaleKind::Counter } else { SaleKind::Online };
+        let kind = hold.sale_kind();
         if hold.is_reservation() {
             // The clerk made the choices. The customer of a payment link can only price them again, as a new tax requires.
             let held_types: Vec<u8> = hold.places.iter().map(|seat| seat.concession).collect();

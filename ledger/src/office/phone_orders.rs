@@ -1,6 +1,7 @@
 //! Phone orders: reservations that their customers can pay online, through a link.
 //!
-//! The link and the till both sell the reservation's one hold, so only one of them can book it.
+//! The link and the till both sell the same holds, so only one of them can book them. A link for several performances has
+//! a reservation for each. They share their secret and deadline, and are paid, sold or released together.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -10,7 +11,9 @@ use crate::command::Secret;
 use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
+use crate::levels;
 use crate::read::Reader;
+use crate::terms::PerformanceStatus;
 
 /// The longest time to pay: 14 days.
 pub const LINK_MINUTES_MAX: u32 = 14 * 24 * 60;
@@ -26,6 +29,10 @@ pub struct PaymentLink {
     pub clerk: String,
     /// The deadline in Unix milliseconds. The hold has it too, except during a payment attempt.
     pub expires_at_ms: u64,
+    /// The holds that one payment covers, of which some may have ended. Empty if the link was added to a reservation.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub holds: Vec<HoldId>,
 }
 
 /// Creates or replaces a reservation's payment link.
@@ -56,6 +63,10 @@ pub struct PhoneOrder {
     pub link: PaymentLink,
     /// The seats and their prices.
     pub hold: Hold,
+    /// Those of [`PaymentLink::holds`] that can still be paid, at the prices of their common checkout.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub basket: Vec<Hold>,
 }
 
 impl PaymentLinkRequest {
@@ -80,6 +91,11 @@ pub fn link_token(secret: Secret) -> Secret {
     Secret(u128::from_be_bytes(std::array::from_fn(|index| hash[index])))
 }
 
+/// Returns the latest deadline of a link that is sent at `now_ms`.
+pub(crate) fn link_deadline(now_ms: u64, minutes: u32) -> u64 {
+    now_ms.saturating_add(u64::from(minutes.min(LINK_MINUTES_MAX)) * 60_000)
+}
+
 impl Reader<'_> {
     /// Returns a reservation's payment link.
     ///
@@ -101,6 +117,13 @@ impl Reader<'_> {
         let Some(hold) = self.hold(id)? else { return Ok(None) };
         let Some(link) = self.payment_link(hold.performance, id)? else { return Ok(None) };
         let reservation = self.read_office_record::<Reservation>(hold.performance.0, id.0)?;
-        Ok(reservation.map(|reservation| PhoneOrder { reservation, link, hold }))
+        let mut basket = Vec::new();
+        for id in &link.holds {
+            let Some(held) = self.hold(*id)? else { continue };
+            let status = self.performance(held.performance)?.map(|offer| offer.status);
+            basket.extend((status == Some(PerformanceStatus::Scheduled)).then_some(held));
+        }
+        self.price_basket_at_level(levels::BASKET_LINKS, &mut basket)?;
+        Ok(reservation.map(|reservation| PhoneOrder { reservation, link, hold, basket }))
     }
 }

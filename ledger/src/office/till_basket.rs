@@ -69,6 +69,17 @@ pub enum BasketTrade {
     /// Exchanges tickets for dearer ones. The gift cards pay the difference, as far as their balances go.
     #[stored(since = 20, fields = 3)]
     Exchange(Box<Sale>, Return, Vec<CardCredential>),
+    /// Reserves tickets or one season ticket as a [phone order](super::phone_orders), and issues no receipt. Returns the
+    /// first reservation.
+    #[stored(since = 21, fields = 3)]
+    PaymentLink {
+        /// The items, and the link's recipient.
+        sale: BasketSale,
+        /// The time to pay.
+        minutes: u32,
+        /// See [`Reservation::until_ms_before`](super::till::Reservation::until_ms_before).
+        until_ms_before: u64,
+    },
 }
 
 /// Items of one seller, with each performance at most once.

@@ -40,6 +40,14 @@ impl LedgerEntry<'_> {
         options: Option<&HoldOptions>,
     ) -> Result<PricedSale, ApplyError> {
         match seats_to_reprice(hold, &self.inventory(hold.performance)?.offer.terms, kind, options)? {
+            Some(_places) if hold.is_package() && kind == SaleKind::Comp => {
+                Err(invalid_refusal("release a reserved season ticket before giving it away"))
+            }
+            Some(mut places) if hold.is_package() => {
+                let options = options.cloned().unwrap_or_default();
+                let pricing = Some(self.reprice_package_hold(id, hold, &options, &mut places)?);
+                Ok(PricedSale { places, pricing })
+            }
             Some(places) => self.price_at_venue(hold.performance, places, kind, options, Some((id, hold))),
             None => Ok(PricedSale { places: hold.places.clone(), pricing: hold.pricing.clone() }),
         }

@@ -19,6 +19,7 @@ use crate::office::till::{DeskCommand, DoorNote, Reservation};
 use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
 use crate::tables;
+use crate::terms::Terms;
 
 /// Placeholder holder for the holds that back reservations and a till's pending exchanges. When a hold with any other
 /// holder ends, there is no reservation record to look up and delete.
@@ -40,8 +41,7 @@ impl LedgerEntry<'_> {
             }
             DeskCommand::Release(id) => {
                 let (hold, _reservation) = self.load_reservation(office, *id)?;
-                self.free_hold(*id, &hold)?;
-                Ok(Outcome::Done)
+                self.release_with_link(*id, &hold)
             }
             DeskCommand::Note(order, note) => {
                 self.set_door_note(office, *order, note, Actor::System, ClerkPermissions::default())
@@ -121,12 +121,7 @@ impl LedgerEntry<'_> {
         let inventory = self.scheduled_inventory(request.performance)?;
         let terms = &inventory.offer.terms;
         check_counter_sale_window(terms, now_ms, level)?;
-        let expires_at_ms = terms.starts_at_ms.saturating_sub(reservation.until_ms_before);
-        if expires_at_ms <= now_ms {
-            return Err(invalid_refusal(
-                "the reservation would have ended already: keep it until nearer to the start",
-            ));
-        }
+        let expires_at_ms = pickup_deadline(terms, reservation.until_ms_before, now_ms)?;
         let places = seat_selection::select_seats(inventory, &request.selection, places_max)?;
         let currency = terms.currency;
         let PricedSale { places, pricing } =
@@ -145,4 +140,15 @@ impl LedgerEntry<'_> {
         self.tables.offices.put_record(request.performance.0, id.0, reservation)?;
         Ok(OfficeOutcome::Reserved(id).into())
     }
+}
+
+/// Returns the time at which a new reservation's seats go back on sale.
+pub(super) fn pickup_deadline(terms: &Terms, until_ms_before: u64, now_ms: u64) -> Result<u64, ApplyError> {
+    let deadline_ms = terms.starts_at_ms.saturating_sub(until_ms_before);
+    if deadline_ms <= now_ms {
+        return Err(invalid_refusal(
+            "the reservation would have ended already: keep it until nearer to the start",
+        ));
+    }
+    Ok(deadline_ms)
 }

@@ -1,6 +1,7 @@
 //! Sales, returns and exchanges at a till. Both halves of an exchange are validated before either is applied.
 
 mod basket_items;
+mod basket_links;
 mod basket_returns;
 mod basket_sales;
 mod baskets;
@@ -96,6 +97,12 @@ impl LedgerEntry<'_> {
         let increment = session.cash_increment;
         let sale =
             trade.sale.as_ref().map(|sale| self.check_sale(office, sale, tender, increment)).transpose()?;
+        if let Some(CheckedSale { source: SeatSource::Reserved(reservation, hold, _name), .. }) = &sale {
+            if hold.is_package() {
+                return Err(invalid_refusal("sell a reserved season ticket as a basket"));
+            }
+            self.check_whole_links([(*reservation, &**hold)].into_iter())?;
+        }
         if sale.is_some() && matches!(tender, Tender::Free { .. }) {
             clerk.permissions.require(ClerkPermission::Comp)?;
         }

@@ -52,19 +52,8 @@ impl LedgerEntry<'_> {
             holds.push((hold_id, hold));
         }
         self.mark_basket(&mut holds)?;
-        let CheckedPackage { package, shares, renewal: stored, .. } = checked;
-        let set: Vec<(PerformanceId, HoldId)> =
-            holds.iter().map(|(id, hold)| (hold.performance, *id)).collect();
-        for ((performance, hold), shares) in set.iter().zip(shares) {
-            let row = PackageHold {
-                package: id,
-                is_series: package.is_series(),
-                renewal,
-                holds: set.clone(),
-                shares,
-            };
-            self.tables.offices.put_record(performance.0, hold.0, &row)?;
-        }
+        self.record_held_set(&checked, &holds)?;
+        let CheckedPackage { package, renewal: stored, .. } = checked;
         if let Some(stored) = stored {
             self.save_renewal(&Renewal { holds: holds.iter().map(|(id, _hold)| *id).collect(), ..stored })?;
         }
@@ -72,6 +61,27 @@ impl LedgerEntry<'_> {
             .into_iter()
             .map(|(id, hold)| (hold.performance, hold.into_placed(id, package.currency)))
             .collect())
+    }
+
+    /// Marks the holds of a set, which are in the order of its dates.
+    pub(in crate::apply) fn record_held_set(
+        &mut self,
+        checked: &CheckedPackage,
+        holds: &[(HoldId, Hold)],
+    ) -> Result<(), FatalError> {
+        let set: Vec<(PerformanceId, HoldId)> =
+            holds.iter().map(|(id, hold)| (hold.performance, *id)).collect();
+        for ((performance, hold), shares) in set.iter().zip(&checked.shares) {
+            let row = PackageHold {
+                package: checked.package.id,
+                is_series: checked.package.is_series(),
+                renewal: checked.renewal.as_ref().map(|renewal| renewal.id),
+                holds: set.clone(),
+                shares: shares.clone(),
+            };
+            self.tables.offices.put_record(performance.0, hold.0, &row)?;
+        }
+        Ok(())
     }
 
     /// Prices a package's hold with other extras or a new tax. `seats` have their configured prices.
@@ -96,6 +106,7 @@ impl LedgerEntry<'_> {
         let before = hold.pricing.as_deref().ok_or(Refusal::UnknownHold)?;
         let basket = Basket {
             at_ms: before.priced_at_ms,
+            kind: hold.sale_kind(),
             add_ons: &options.add_ons,
             donation: options.donation,
             ..Basket::default()

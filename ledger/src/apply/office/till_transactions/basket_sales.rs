@@ -38,6 +38,15 @@ impl LedgerEntry<'_> {
         if !has_customer && !sale.contact.is_empty() {
             return Err(InvalidContact::NoCustomer.into());
         }
+        let reserved: Vec<_> = drafts
+            .iter()
+            .filter_map(|draft| match &draft.source {
+                SeatSource::Reserved(id, hold, _name) => Some((*id, (**hold).clone())),
+                SeatSource::Free | SeatSource::Allotted(_) => None,
+            })
+            .collect();
+        self.check_whole_links(reserved.iter().map(|(id, hold)| (*id, hold)))?;
+        let reserved_sets = self.check_complete_sets(&reserved)?;
         let has_cards = !sale.cards.is_empty() || drafts.iter().any(|draft| draft.terms.is_undated());
         let given = match request.tender {
             Tender::Cash { given } | Tender::Split { given, .. } => given,
@@ -68,6 +77,7 @@ impl LedgerEntry<'_> {
         // All checks passed; no rejection past this point.
         let codes: Vec<_> = drafts.iter_mut().map(|draft| draft.printed_code.take()).collect();
         let orders = self.draft_till_orders(&at, sale, drafts, &sets)?;
+        self.record_ordered_sets(reserved_sets, &orders)?;
         let parts = divide_payment(&orders, &split, &request.tender, totals);
         if totals.card > 0 {
             orders.iter().try_for_each(|order| self.mark_unconfirmed(request.till, order.id))?;
@@ -84,7 +94,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Shares the order fees, moves an order that is not free to the front, and lets the cards pay.
-    fn price_till_basket(
+    pub(super) fn price_till_basket(
         &mut self,
         drafts: &mut [OrderDraft],
         sale: &BasketSale,

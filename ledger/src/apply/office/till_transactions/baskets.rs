@@ -70,6 +70,9 @@ impl LedgerEntry<'_> {
             }
             BasketTrade::Credit(back) => self.return_for_credit(at, back),
             BasketTrade::Exchange(sale, back, cards) => self.exchange_with_cards(at, sale, back, cards),
+            BasketTrade::PaymentLink { sale, minutes, until_ms_before } => {
+                self.reserve_with_link(&at, sale, *minutes, *until_ms_before)
+            }
         }
     }
 
