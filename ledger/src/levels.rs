@@ -184,3 +184,6 @@ pub const CONTACT_DETAILS: Level = Level(21);
 /// From this feature level on, a payment link can cover a till's basket, and each attempt to pay a link has its own
 /// secret.
 pub const BASKET_LINKS: Level = Level(21);
+
+/// From this feature level on, a till's basket records when its terminal payment was confirmed.
+pub const CONFIRMATION_TIMES: Level = Level(21);

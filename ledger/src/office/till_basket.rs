@@ -146,6 +146,10 @@ pub struct ReceiptExtension {
     pub cards: Vec<(CardId, i64)>,
     /// The card that this receipt sold or issued as credit.
     pub issued: Option<CardId>,
+    /// On the last receipt, the time at which the terminal payment was confirmed, in Unix milliseconds.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub confirmed_at_ms: Option<u64>,
 }
 
 impl TillBasket {

@@ -10,8 +10,9 @@ use crate::office::OfficeRefusal;
 use crate::office::allotment::Allotment;
 use crate::office::rows::{OfficeRows, ReturnedUnpaidSale, UnconfirmedSale};
 use crate::office::till::Till;
+use crate::office::till_basket::ReceiptExtension;
 use crate::order::{Order, OrderStatus, RefundId, RefundStatus};
-use crate::tables;
+use crate::{levels, tables};
 
 impl LedgerEntry<'_> {
     pub(super) fn confirm_card_payment(
@@ -32,6 +33,12 @@ impl LedgerEntry<'_> {
         {
             till.unpaid.retain(|unpaid| (unpaid.receipt, unpaid.amount) != (receipt, amount));
             self.announce_confirmed_sale(id, &till, order)?;
+            if self.level >= levels::CONFIRMATION_TIMES
+                && let Some(mut basket) = self.tables.offices.one::<ReceiptExtension>(id.0, receipt.into())?
+            {
+                basket.confirmed_at_ms = Some(self.at.now_ms);
+                self.tables.offices.put_record(id.0, receipt.into(), &basket)?;
+            }
         }
         self.tables.offices.put_record(id.office().0, id.number().into(), &till)
     }

@@ -106,8 +106,13 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         if !priced.cards.is_empty() {
             let cards = priced.cards.clone();
-            let extension =
-                ReceiptExtension { first_receipt: receipt, last_receipt: receipt, cards, issued: None };
+            let extension = ReceiptExtension {
+                first_receipt: receipt,
+                last_receipt: receipt,
+                cards,
+                issued: None,
+                confirmed_at_ms: None,
+            };
             self.tables.offices.put_record(till.0, receipt.into(), &extension)?;
         }
         let Some(tax) = self.tax_of_return(till, priced)? else { return Ok(()) };

@@ -93,7 +93,8 @@ impl LedgerEntry<'_> {
             };
             let reason = reason.unwrap_or_default().to_owned();
             let event = ReceiptEvent::Traded { sold, returned, reason, tender };
-            let extension = ReceiptExtension { first_receipt, last_receipt, cards, issued };
+            let extension =
+                ReceiptExtension { first_receipt, last_receipt, cards, issued, confirmed_at_ms: None };
             self.issue_extended_receipt(&mut at, amount, event, &extension)?;
         }
         Ok(Ok(ExtendedOutcome::Base(OfficeOutcome::Receipt(last_receipt).into())))

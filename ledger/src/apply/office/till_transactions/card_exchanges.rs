@@ -54,7 +54,13 @@ impl LedgerEntry<'_> {
         }
         let number = at.receipt(0);
         let cards = selling.cards.parts.iter().map(|part| (part.card, part.amount)).collect();
-        let extension = ReceiptExtension { first_receipt: number, last_receipt: number, cards, issued: None };
+        let extension = ReceiptExtension {
+            first_receipt: number,
+            last_receipt: number,
+            cards,
+            issued: None,
+            confirmed_at_ms: None,
+        };
         let (amount, event) =
             self.settle_till_exchange(request.till, &mut at.till, &at.session, &trade, &clerk, checked)?;
         Ok(Ok(ExtendedOutcome::Base(self.issue_extended_receipt(&mut at, amount, event, &extension)?)))
