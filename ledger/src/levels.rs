@@ -187,3 +187,6 @@ pub const BASKET_LINKS: Level = Level(21);
 
 /// From this feature level on, a till's basket records when its terminal payment was confirmed.
 pub const CONFIRMATION_TIMES: Level = Level(21);
+
+/// From this feature level on, staff can correct, pay out and extend cards, and erasure covers the reasons in their history.
+pub const CARD_CORRECTIONS: Level = Level(21);

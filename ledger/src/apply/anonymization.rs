@@ -410,6 +410,7 @@ impl LedgerEntry<'_> {
             }
             self.tables.offices.put_record(order.performance.office().0, order.id.0, &row)?;
         }
+        self.erase_card_reasons(order, clear)?;
         let mut extension = self.load_extension(order.id)?;
         extension.erase(clear, erases_buyer);
         self.save_extension(order.id, &extension)?;

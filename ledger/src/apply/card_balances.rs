@@ -5,13 +5,14 @@ use super::{ApplyError, CommandResult, LedgerEntry};
 use crate::card_products::CardProductKind;
 use crate::cards::{
     Card, CardEvent, CardOrigin, CardPayment, CardSplit, CardState, CardStatus, CreditSource, PassTerms,
-    ReservedCards, Visit, secret_of_sale,
+    ReservedCards, Visit, history_key, secret_of_sale,
 };
 use crate::command::Secret;
 use crate::commerce::{Initiator, Item, Plan, Purchase, read_purchase};
 use crate::error::FatalError;
 use crate::exchange::ExchangeRefusal;
 use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
+use crate::levels;
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::refusal::Refusal;
@@ -231,6 +232,30 @@ impl LedgerEntry<'_> {
             } else if !order.is_paid_at_counter() {
                 let cause = CardCause { order: Some(order.id), by, reason: "" };
                 self.replace_card_code(card, secret_of_sale(order.secret, id), cause)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Offers `clear` the reasons in the history of each card that `order` funded, spent or refunded to. Those of a card that
+    /// it funded count as being about its buyer.
+    pub(super) fn erase_card_reasons(
+        &mut self,
+        order: &Order,
+        clear: impl Fn(&mut String, bool) -> bool,
+    ) -> Result<(), FatalError> {
+        if self.level < levels::CARD_CORRECTIONS {
+            return Ok(());
+        }
+        let Some(purchase) = read_purchase(&*self.tables.offices, order)? else { return Ok(()) };
+        let office = order.performance.office().0;
+        for (event, id, _order) in purchase.card_totals().into_keys().filter(|key| key.2 == order.id) {
+            let Some(card) = self.load_card(id)? else { continue };
+            let history = self.card_rows().history(&card)?;
+            for (number, mut entry) in (0..).zip(history) {
+                if clear(&mut entry.reason, event == CardEvent::Issued) {
+                    self.tables.offices.put_record(office, history_key(id, number), &entry)?;
+                }
             }
         }
         Ok(())

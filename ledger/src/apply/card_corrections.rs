@@ -61,18 +61,17 @@ impl LedgerEntry<'_> {
     pub(super) fn extend_card(
         &mut self,
         state: CardState,
-        expires_at_ms: Option<u64>,
+        expires_at_ms: u64,
         cause: CardCause<'_>,
     ) -> ExtendedCommandResult {
         if state.status == CardStatus::Canceled {
             return refuse(0, CardRefusal::Unusable(state.status));
         }
         let mut card = state.card;
-        let current_ms = card.expires_at_ms.unwrap_or(u64::MAX);
-        if expires_at_ms.unwrap_or(u64::MAX) <= current_ms.max(self.at.now_ms) {
+        if card.expires_at_ms.is_none_or(|current_ms| expires_at_ms <= current_ms.max(self.at.now_ms)) {
             return refuse(0, CardRefusal::NotExtended);
         }
-        card.expires_at_ms = expires_at_ms;
+        card.expires_at_ms = Some(expires_at_ms);
         self.change_card(&mut card, CardEvent::Extended, 0, cause)?;
         self.card_outcome(card.id)
     }

@@ -52,9 +52,9 @@ pub enum CardAction {
     /// Records that the holder received some of the balance outside Marquee.
     #[stored(since = 21, fields = 2)]
     PayOut(CardId, CardPayout),
-    /// Sets a later expiry time in Unix milliseconds, or none.
+    /// Sets a later expiry time in Unix milliseconds.
     #[stored(since = 21, fields = 2)]
-    Extend(CardId, Option<u64>),
+    Extend(CardId, u64),
     /// Gives [unused](super::CardDifference::can_update) imported cards the values of a corrected file, and skips all other
     /// rows. A row with the amount 0 only empties its card.
     #[stored(since = 21)]

@@ -213,7 +213,7 @@ named! {
         Reimported = "reimported",
         /// Staff recorded that they paid the holder outside Marquee.
         PaidOut = "paid_out",
-        /// Staff moved the expiry time later, or removed it.
+        /// Staff moved the expiry time later.
         Extended = "extended",
     }
 }

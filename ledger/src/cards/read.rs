@@ -170,6 +170,13 @@ impl Reader<'_> {
         ids.into_iter().filter_map(|id| cards.get(id).transpose()).collect()
     }
 
+    /// Returns the tickets of the order's purchase that passes paid for.
+    pub fn pass_visits(&self, order: &Order) -> Result<Vec<TicketId>, FatalError> {
+        let Some(rows) = self.open_office_table()? else { return Ok(Vec::new()) };
+        let payments = read_purchase(rows, order)?.into_iter().flat_map(|purchase| purchase.card_payments);
+        Ok(payments.flat_map(|payment| payment.visits).map(|visit| visit.ticket).collect())
+    }
+
     pub(crate) fn card_rows(&self, now_ms: u64) -> Result<Option<CardRows<'_, OfficeTable>>, FatalError> {
         let Some(rows) = self.open_office_table()? else { return Ok(None) };
         Ok(Some(CardRows { rows, load_order: Box::new(move |id| self.order(id)), now_ms }))
