@@ -13,7 +13,7 @@ use crate::accounting::{JournalEntry, JournalRow};
 use crate::campaigns::CampaignOrder;
 use crate::commerce::{StatementEntry, Transaction};
 use crate::error::FatalError;
-use crate::ids::{EventId, HoldId, OrganizationId, PerformanceId};
+use crate::ids::{EventId, HoldId, OrderId, OrganizationId, PerformanceId};
 use crate::imported_orders::OldBarcode;
 use crate::levels;
 use crate::migration::{TableKind, venue_from_key};
@@ -21,6 +21,8 @@ use crate::office::door::AdmissionRules;
 use crate::office::rows::{OfficeRecord, OfficeRows};
 use crate::office::till::Reservation;
 use crate::order::Order;
+use crate::order_extension::OrderExtension;
+use crate::packages::Renewal;
 use crate::promo_codes::PromoCode;
 use crate::read::Reader;
 use crate::record;
@@ -93,6 +95,10 @@ pub enum SourceRow {
     OldBarcode(Box<OldBarcode>),
     /// The hold of an open reservation.
     Reservation(HoldId),
+    /// The further fields of an order.
+    OrderExtension(OrderId, Box<OrderExtension>),
+    /// A subscriber's renewal.
+    Renewal(Box<Renewal>),
 }
 
 impl SourceRow {
@@ -127,6 +133,13 @@ impl SourceRow {
             [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&Reservation::KIND) => {
                 let key: &PairKey = sized(key)?;
                 Self::Reservation(HoldId(split_pair(key).1))
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&OrderExtension::KIND) => {
+                let key: &PairKey = sized(key)?;
+                Self::OrderExtension(OrderId(split_pair(key).1), Box::new(record::decode(bytes)?))
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&Renewal::KIND) => {
+                Self::Renewal(Box::new(record::decode(bytes)?))
             }
             [PERFORMANCES, key @ ..] => {
                 let terms = record::decode::<PerformanceRecord>(bytes)?.terms;
@@ -178,6 +191,8 @@ impl SourceRow {
             | Self::Performance { .. }
             | Self::OldBarcode(_)
             | Self::Reservation(_)
+            | Self::OrderExtension(..)
+            | Self::Renewal(_)
             | Self::Statement { .. } => None,
             Self::Journal { row, .. } => row.order().map(|order| (order.performance, Some(order.event))),
         }
@@ -196,6 +211,8 @@ fn is_source(table: u8, key: &[u8]) -> bool {
                 | PromoCode::KIND
                 | OldBarcode::KIND
                 | Reservation::KIND
+                | OrderExtension::KIND
+                | Renewal::KIND
         )
 }
 

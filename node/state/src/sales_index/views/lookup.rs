@@ -13,7 +13,7 @@ use crate::sales_index::entries::Entries;
 use crate::sales_index::{Direction, KeyRange, SalesIndex, Scope, View, id_at};
 
 /// The most orders that one number finds. A season ticket has an order for each of its performances.
-const ORDERS_PER_NUMBER_MAX: usize = 200;
+pub(super) const ORDERS_PER_NUMBER_MAX: usize = 200;
 
 impl SalesIndex {
     /// Returns the imported orders that had `text` as their number or as a barcode. Case, punctuation, spaces and
@@ -71,6 +71,6 @@ fn number_prefix(text: &str) -> Option<Vec<u8>> {
     (!joined.is_empty()).then(|| joined.trim_start_matches('0').bytes().chain([0]).collect())
 }
 
-const fn scope(venue: u32) -> Scope {
+pub(super) const fn scope(venue: u32) -> Scope {
     Scope::new(venue, OrganizationId(0))
 }

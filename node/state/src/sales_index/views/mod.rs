@@ -11,7 +11,9 @@ mod promo_codes;
 mod schedule;
 pub(super) mod totals;
 
+pub mod names;
 pub mod orders;
+pub mod phones;
 pub mod terms;
 
 use marquee_ledger::Order;
@@ -21,7 +23,7 @@ use super::Sale;
 use super::entries::Entries;
 
 /// Raise the first byte whenever a view derives anything else from the same row. Nodes then rebuild their indexes.
-pub(super) const FORMAT: [u8; 3] = [4, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
+pub(super) const FORMAT: [u8; 3] = [5, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
 
 /// The first byte of a view's keys. The values below 3 are the index's own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -82,6 +84,12 @@ pub enum View {
     OldNumbers = 96,
     /// Open reservations.
     Reservations = 97,
+    /// Orders by the phone numbers in their contact details and answers.
+    OrderPhones = 110,
+    /// Subscribers who have not renewed, by name and e-mail address.
+    Subscribers = 111,
+    /// The same subscribers by phone number.
+    SubscriberPhones = 112,
 }
 
 /// Returns what a row contributes to all views. `sale` is set if the row belongs to a performance.
@@ -103,7 +111,13 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             orders::add_order(&mut entries, order, counterpart, sale.scope);
             terms::post_order(&mut entries, order, counterpart, sale.scope);
             lookup::post_order(&mut entries, order);
+            phones::post_answers(&mut entries, order);
         }
+        (SourceRow::OrderExtension(order, extension), _) => {
+            let phone = &extension.contact.phone.text;
+            phones::post(&mut entries, View::OrderPhones, order.partition(), [order.0, 0], phone);
+        }
+        (SourceRow::Renewal(renewal), _) => names::post_renewal(&mut entries, renewal),
         (SourceRow::OldBarcode(old), _) => lookup::post_barcode(&mut entries, old),
         (SourceRow::Reservation(hold), _) => lookup::post_reservation(&mut entries, *hold),
         (SourceRow::Campaign(order), Some(sale)) => campaigns::add_order(&mut entries, order, sale.scope),

@@ -74,6 +74,19 @@ impl Person {
             .map(term)
             .collect()
     }
+
+    /// Returns the value of a posting. `parent` is the id of a performance or package.
+    pub(super) fn encode(&self, parent: u128) -> Vec<u8> {
+        [&parent.to_be_bytes()[..], self.name.as_bytes(), b"\n", self.email.as_bytes()].concat()
+    }
+
+    /// The inverse of [`encode`](Self::encode).
+    pub(super) fn decode(value: &[u8]) -> Result<(u128, Self), FatalError> {
+        let parent = id_at(value, 0)?;
+        let text = String::from_utf8_lossy(&value[size_of::<u128>()..]);
+        let (name, email) = text.split_once('\n').unwrap_or_default();
+        Ok((parent, Self { name: name.to_owned(), email: email.to_owned() }))
+    }
 }
 
 /// A row of [`View::Terms`].
@@ -105,14 +118,12 @@ impl Posting {
     /// Fails on a corrupt row.
     pub fn decode(row: &IndexRow) -> Result<Self, FatalError> {
         let term_bytes = row.key().len().saturating_sub(KEY_TAIL_BYTES);
-        let performance = PerformanceId(id_at(row.value(), 0)?);
-        let text = String::from_utf8_lossy(&row.value()[size_of::<u128>()..]);
-        let (name, email) = text.split_once('\n').unwrap_or_default();
+        let (performance, person) = Person::decode(row.value())?;
         Ok(Self {
             term: row.key()[..term_bytes].to_vec(),
             order: Self::order_of(row)?,
-            performance,
-            person: Person { name: name.to_owned(), email: email.to_owned() },
+            performance: PerformanceId(performance),
+            person,
         })
     }
 }
@@ -211,13 +222,13 @@ pub(super) fn post_order(entries: &mut Entries, order: &Order, counterpart: Opti
     if counterpart.is_some_and(|counterpart| contacts(order).eq(contacts(counterpart))) {
         return;
     }
-    let (position, performance) = (recency(order.placed_at_ms, order.id), order.performance.0.to_be_bytes());
+    let position = recency(order.placed_at_ms, order.id);
     let people = Person::all_of(order);
     for (number, person) in (0..=u16::MAX).zip(&people) {
         let names = word_suffixes(&person.name).map(|name| (name, scope));
         let email = (person.email.as_str(), Scope::new(ANY_VENUE, scope.seller));
         for (text, scope) in names.chain([email]).filter(|(text, _scope)| !text.is_empty()) {
-            let value = [&performance[..], person.name.as_bytes(), b"\n", person.email.as_bytes()].concat();
+            let value = person.encode(order.performance.0);
             entries.post(View::Terms, scope, &[&term(text), &[0], &position, &number.to_be_bytes()], value);
         }
     }

@@ -1,0 +1,143 @@
+//! Orders and subscribers by phone number. The scopes have no seller, because the rows do not name one.
+//!
+//! A number is posted under its last digits, which are the same with and without a country code.
+//!
+//! | view | key |
+//! |---|---|
+//! | [`View::OrderPhones`] | last digits, order, the performance for an answer or 0 for contact details, all digits |
+//! | [`View::SubscriberPhones`] | last digits, renewal, package, all digits |
+
+use marquee_ledger::{FatalError, Order, OrderId, PackageId, RenewalId};
+
+use super::lookup::{ORDERS_PER_NUMBER_MAX, scope};
+use crate::sales_index::entries::Entries;
+use crate::sales_index::{Direction, KeyRange, SalesIndex, Scope, View, id_at};
+
+/// The fewest digits that identify a phone number without its country code.
+pub const PHONE_DIGITS_MIN: usize = 6;
+/// An international number has up to 15 digits, and a dialing prefix such as 011 may precede it.
+const PHONE_DIGITS_MAX: usize = 17;
+/// Bounds the postings of a long answer, and the lookups of a long search.
+const NUMBERS_PER_TEXT_MAX: usize = 4;
+const ID_BYTES: usize = size_of::<u128>();
+
+impl SalesIndex {
+    /// Returns the newest orders of any seller whose contact details or answers have a phone number of `text`.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn orders_by_phone(&self, venues: &[u32], text: &str) -> Result<Vec<OrderId>, FatalError> {
+        let owners = self.phone_owners(View::OrderPhones, venues, text)?;
+        let mut orders = Vec::from_iter(owners.into_iter().rev().map(|(order, _parent)| OrderId(order)));
+        orders.dedup();
+        Ok(orders)
+    }
+
+    /// Returns the subscribers of any seller who have not renewed, and who have a phone number of `text`.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn subscribers_by_phone(
+        &self,
+        venues: &[u32],
+        text: &str,
+    ) -> Result<Vec<(PackageId, RenewalId)>, FatalError> {
+        let owners = self.phone_owners(View::SubscriberPhones, venues, text)?;
+        Ok(owners.into_iter().map(|(renewal, package)| (PackageId(package), RenewalId(renewal))).collect())
+    }
+
+    /// Returns the two ids of the matching keys, in ascending order.
+    fn phone_owners(&self, view: View, venues: &[u32], text: &str) -> Result<Vec<(u128, u128)>, FatalError> {
+        let scopes: Vec<Scope> = venues.iter().copied().map(scope).collect();
+        let mut owners = Vec::new();
+        for number in phone_numbers(text) {
+            let keys = KeyRange::prefixed(last_digits(&number));
+            for row in self.scan(view, &scopes, &keys, Direction::Descending)?.take(ORDERS_PER_NUMBER_MAX) {
+                let row = row?;
+                let id = id_at(row.key(), PHONE_DIGITS_MIN)?;
+                let parent = id_at(row.key(), PHONE_DIGITS_MIN + ID_BYTES)?;
+                if is_same_number(number.as_bytes(), &row.key()[PHONE_DIGITS_MIN + 2 * ID_BYTES..]) {
+                    owners.push((id, parent));
+                }
+            }
+        }
+        owners.sort_unstable();
+        owners.dedup();
+        Ok(owners)
+    }
+}
+
+/// Returns whether two texts contain the same phone number, in any notation.
+#[must_use]
+pub fn share_phone_number(first: &str, second: &str) -> bool {
+    phone_numbers(first)
+        .any(|one| phone_numbers(second).any(|other| is_same_number(one.as_bytes(), other.as_bytes())))
+}
+
+pub(super) fn post_answers(entries: &mut Entries, order: &Order) {
+    for answered in order.details.iter().flat_map(|details| &details.answers) {
+        let ids = [order.id.0, order.performance.0];
+        post(entries, View::OrderPhones, order.id.partition(), ids, &answered.answer);
+    }
+}
+
+pub(super) fn post(entries: &mut Entries, view: View, venue: u32, ids: [u128; 2], text: &str) {
+    let ids = ids.map(u128::to_be_bytes).concat();
+    for number in phone_numbers(text) {
+        entries.post(view, scope(venue), &[last_digits(&number), &ids, number.as_bytes()], Vec::new());
+    }
+}
+
+/// Returns the digits of each phone number in a text, without trunk and international prefixes. A letter ends a number,
+/// which cuts off an extension.
+fn phone_numbers(text: &str) -> impl Iterator<Item = String> {
+    let is_part =
+        |letter: char| letter.is_ascii_digit() || letter.is_whitespace() || "+-–‑./()".contains(letter);
+    let digits = |written: &str| {
+        let mut groups: Vec<&str> = written.split(|letter: char| !letter.is_ascii_digit()).collect();
+        groups.retain(|group| !group.is_empty());
+        // The trunk prefix in `+44 (0)20` is not dialed.
+        if groups.get(1) == Some(&"0") {
+            groups.remove(1);
+        }
+        groups.concat().trim_start_matches('0').to_owned()
+    };
+    let text = if text.contains('@') { "" } else { text };
+    text.split(move |letter: char| !is_part(letter))
+        .map(digits)
+        .filter(|number| (PHONE_DIGITS_MIN..=PHONE_DIGITS_MAX).contains(&number.len()))
+        .take(NUMBERS_PER_TEXT_MAX)
+}
+
+/// Either number may lack the country code or the area code.
+fn is_same_number(first: &[u8], second: &[u8]) -> bool {
+    first.ends_with(second) || second.ends_with(first)
+}
+
+fn last_digits(number: &str) -> &[u8] {
+    &number.as_bytes()[number.len() - PHONE_DIGITS_MIN..]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn phone_numbers_match_in_any_notation() {
+        for (stored, typed, is_same) in [
+            ("(312) 555-0199", "3125550199", true),
+            ("312.555.0199 ext. 12", "+1 312 555 0199", true),
+            ("+1 312 555 0199", "555-0199 x7", true),
+            ("+44 (0)20 7946 0018", "020 7946 0018", true),
+            ("0171/5550123", "0049 171 555 01 23", true),
+            ("0171/5550123", "+49 (0) 171 5550123", true),
+            ("home 555 0123, cell 555 0199", "Smith 5550199", true),
+            ("312 555 0199", "212 555 0199", false),
+            ("312 555 0199", "0199", false),
+            ("312 555 0199", "3125550199@example.org", false),
+            ("", "", false),
+        ] {
+            assert_eq!(share_phone_number(stored, typed), is_same, "{typed} for {stored}");
+        }
+    }
+}
