@@ -164,6 +164,8 @@ routes! {
     POST   "/v1/tills/{id}/trades"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_TRADES;
     POST   "/v1/tills/{id}/settlements"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_SETTLEMENTS;
     POST   "/v1/tills/{id}/quotes"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_QUOTES;
+    POST   "/v1/tills/{id}/payment-links"                         Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_PAYMENT_LINKS;
+    POST   "/v1/tills/{id}/renewal-links"                         Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_RENEWAL_LINKS;
     POST   "/v1/tills/{id}/balance-checks"                        Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => TILL_BALANCE_CHECKS;
     GET    "/v1/tills/{id}/products"                              Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => TILL_PRODUCTS;
     GET    "/v1/tills/{id}/renewals"                              Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("offices.bookings.view") => TILL_RENEWALS;

@@ -120,7 +120,7 @@ impl TillBasketForm {
 }
 
 impl TillBasketSaleForm {
-    fn to_sale(&self, at: &TillContext) -> Result<BasketSale, Problem> {
+    pub(super) fn to_sale(&self, at: &TillContext) -> Result<BasketSale, Problem> {
         let TillContext { app, key, texts, .. } = at;
         let dates: usize = self.packages.iter().map(|package| package.dates.len().max(1)).sum();
         if self.tickets.len() + dates + self.cards.len() > MAX_HOLDS {

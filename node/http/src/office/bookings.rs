@@ -26,6 +26,7 @@ use utoipa::ToSchema;
 
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
+use super::phone_orders::LinkedReservation;
 use super::purchases::OfficePurchase;
 use super::quotes::quote_return;
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
@@ -148,7 +149,7 @@ pub(super) struct OfficeSeat {
 /// Seats reserved under a customer's name.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Reservation)]
-struct ReservationBody {
+pub(super) struct ReservationBody {
     #[schema(value_type = String)]
     id: HoldId,
     #[schema(value_type = String)]
@@ -163,6 +164,12 @@ struct ReservationBody {
     /// Why staff should call the customer: since the reservation was made, the performance was `cancelled` or
     /// `rescheduled`, or the venue was `relocated` (it has a new street address or time zone). Otherwise null.
     call_reason: Option<&'static str>,
+    /// The name of the season ticket, if the seats belong to one. A till sells them as a `basket`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    package_name: Option<String>,
+    /// If the payment link was sent for a basket, all of its reservations that can be paid. A till sells them together.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    linked: Vec<LinkedReservation>,
     places: Vec<OfficeSeat>,
 }
 
@@ -484,7 +491,7 @@ fn find_matches(
 }
 
 impl ReservationBody {
-    fn new(app: &App, open: OpenReservation, texts: Texts) -> Result<Self, Problem> {
+    pub(super) fn new(app: &App, open: OpenReservation, texts: Texts) -> Result<Self, Problem> {
         let (id, Reservation { name, phone, .. }, hold) = open;
         let shop = SeatResolver::for_published(app, hold.performance)?;
         let showing = app.selling.performance_details(hold.performance);
@@ -495,6 +502,16 @@ impl ReservationBody {
             performance_id: hold.performance,
             name,
             phone,
+            package_name: hold
+                .pricing
+                .as_ref()
+                .filter(|_pricing| hold.is_package())
+                .map(|pricing| pricing.lines[0].name.clone()),
+            linked: LinkedReservation::list(
+                app,
+                link.as_ref().map_or(&[], |link| link.holds.as_slice()),
+                texts,
+            )?,
             email: link.map(|link| link.email),
             expires_at: format_timestamp(expires_at_ms),
             call_reason: showing

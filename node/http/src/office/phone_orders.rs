@@ -1,19 +1,30 @@
-//! The payment link that turns a reservation into a phone order.
+//! Payment links for a reservation, a till's basket or a renewal.
 
 use axum::extract::State;
+use axum::http::StatusCode;
 use marquee_ledger::office::phone_orders::{LINK_MINUTES_MAX, PaymentLinkRequest, PhoneOrder, link_token};
-use marquee_ledger::{HoldId, OfficeId};
-use marquee_services::office::phone_orders;
+use marquee_ledger::office::till::Tender;
+use marquee_ledger::office::till_basket::{BasketTrade, TillBasket};
+use marquee_ledger::packages::Renewal;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{HoldId, OfficeId, PackageId, PerformanceId, RenewalId};
+use marquee_services::office::{phone_orders, read_ledger};
+use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::fields::RequestLanguage;
+use super::baskets::TillBasketSaleForm;
+use super::bookings::{OfficeSeat, ReservationBody};
+use super::fields::{RequestLanguage, minutes_to_ms};
+use super::products::own_venue;
 use super::staff::{StaffCredentials, StaffPermission};
+use super::tills::TillContext;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::guest_tokens;
+use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
 const DEFAULT_MINUTES: u32 = 24 * 60;
@@ -24,8 +35,22 @@ pub fn payment_link_url(app: &App, id: HoldId, order: &PhoneOrder) -> String {
     format!("{}/checkout/{id}?key={}", app.shop_url(), guest_tokens::encode(link_token(order.hold.secret)))
 }
 
+/// Returns the path and query of a subscriber's link.
+#[must_use]
+pub fn renewal_path(renewal: &Renewal) -> String {
+    format!(
+        "/packages/{}/renewal?key={}.{}",
+        renewal.package,
+        renewal.id,
+        guest_tokens::encode(renewal.secret)
+    )
+}
+
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::PAYMENT_LINK_POST, routes!(send_payment_link))
+    Routes::new(app)
+        .api_route(&routes::PAYMENT_LINK_POST, routes!(send_payment_link))
+        .api_route(&routes::TILL_PAYMENT_LINKS, routes!(send_basket_link))
+        .api_route(&routes::TILL_RENEWAL_LINKS, routes!(send_renewal_link))
 }
 
 /// The recipient and the deadline of a payment link.
@@ -38,13 +63,55 @@ struct PaymentLinkForm {
     expires_in_minutes: Option<u32>,
 }
 
-/// A link that opens the checkout for a reservation.
+/// A basket that a caller pays online.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct TillPaymentLinkForm {
+    /// `tickets` or one of `packages`, with the caller's `name` and `email`. It cannot have cards or a renewal.
+    sale: TillBasketSaleForm,
+    /// The total in minor units that the clerk saw. The request is rejected if the actual total differs.
+    expected: Option<i64>,
+    /// The time to pay. Defaults to one day.
+    expires_in_minutes: Option<u32>,
+    /// Minutes before the first performance at which the link expires at the latest. Defaults to 30.
+    until_minutes_before: Option<u32>,
+}
+
+/// The renewal whose link to send.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct TillRenewalLinkForm {
+    #[schema(value_type = String)]
+    package_id: PackageId,
+    #[schema(value_type = String)]
+    renewal_id: RenewalId,
+}
+
+/// The first reservation of a new phone order, with the link that pays for all.
+#[derive(Debug, Serialize, ToSchema)]
+struct TillPhoneOrder {
+    #[serde(flatten)]
+    reservation: ReservationBody,
+    link: PaymentLinkBody,
+}
+
+/// One of the reservations that a payment link covers.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct LinkedReservation {
+    #[schema(value_type = String)]
+    id: HoldId,
+    #[schema(value_type = String)]
+    performance_id: PerformanceId,
+    places: Vec<OfficeSeat>,
+}
+
+/// A link that opens the checkout for a reservation or a renewal.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PaymentLink)]
 struct PaymentLinkBody {
     /// Anyone who has this URL can pay for the seats. Once they are paid, it does not open the tickets.
     url: String,
-    /// The customer's e-mail address.
+    /// The customer's e-mail address. Empty for a subscriber who has none.
     email: String,
     /// Time at which unpaid seats go back on sale.
     expires_at: String,
@@ -52,10 +119,38 @@ struct PaymentLinkBody {
     is_queued: bool,
 }
 
+impl LinkedReservation {
+    /// Lists those of a link's `holds` that can still be paid.
+    pub(super) fn list(app: &App, holds: &[HoldId], texts: Texts) -> Result<Vec<Self>, Problem> {
+        let mut linked = Vec::new();
+        for &id in holds {
+            let Some(hold) = read_ledger(&app.replica, |ledger| ledger.hold(id))? else { continue };
+            let shop = SeatResolver::for_published_or_draft(app, hold.performance)?;
+            if shop.performance.status != PerformanceStatus::Cancelled {
+                let places = hold.places.iter().map(|place| OfficeSeat::new(&shop, texts, place)).collect();
+                linked.push(Self { id, performance_id: hold.performance, places });
+            }
+        }
+        Ok(linked)
+    }
+}
+
+impl PaymentLinkBody {
+    fn new(app: &App, id: HoldId, order: &PhoneOrder, is_queued: bool) -> Self {
+        Self {
+            url: payment_link_url(app, id, order),
+            expires_at: format_timestamp(order.link.expires_at_ms),
+            email: order.link.email.clone(),
+            is_queued,
+        }
+    }
+}
+
 /// Send a payment link for a reservation
 ///
 /// The customer pays the reserved price in the online checkout. A till can still sell the reservation, except during a
-/// payment attempt. Send a new request to resend the link or to change its recipient or deadline.
+/// payment attempt. Send a new request to resend the link or to change its recipient or deadline. That
+/// applies to all reservations of the link.
 #[utoipa::path(
     post, path = routes::PAYMENT_LINK_POST.path, tag = "box office", request_body = PaymentLinkForm,
     params(("id" = String, Path, description = "The reservation's id")),
@@ -70,21 +165,74 @@ async fn send_payment_link(
     Json(form): Json<PaymentLinkForm>,
 ) -> Result<axum::Json<PaymentLinkBody>, Problem> {
     let clerk = who.authorize(&app, OfficeId::for_venue(id.partition()), StaffPermission::Counter)?;
-    let minutes = form.expires_in_minutes.unwrap_or(DEFAULT_MINUTES);
+    let minutes = validate_minutes(form.expires_in_minutes)?;
+    let email = form.email.trim().to_owned();
+    let request = PaymentLinkRequest::new(id, email, clerk.name, minutes, guest_tokens::new_secret(&key));
+    let (order, is_queued) =
+        phone_orders::send_payment_link(&app, key.key(), request, texts.language().tag()).await?;
+    Ok(axum::Json(PaymentLinkBody::new(&app, id, &order, is_queued)))
+}
+
+/// Reserve a basket and send its payment link
+///
+/// Each performance gets a reservation. They are paid, sold at a till, resent and released together.
+#[utoipa::path(
+    post, path = routes::TILL_PAYMENT_LINKS.path, tag = "box office", request_body = TillPaymentLinkForm,
+    params(("id" = String, Path, description = "The till's id")),
+    responses((status = 201, description = "The phone order", body = TillPhoneOrder)),
+)]
+async fn send_basket_link(
+    at: TillContext,
+    Json(form): Json<TillPaymentLinkForm>,
+) -> Result<(StatusCode, axum::Json<TillPhoneOrder>), Problem> {
+    let minutes = validate_minutes(form.expires_in_minutes)?;
+    let until_ms_before = minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?;
+    let sale = form.sale.to_sale(&at)?;
+    let email = sale.buyer.email.clone();
+    let trade = BasketTrade::PaymentLink { sale, minutes, until_ms_before };
+    let TillContext { app, till, clerk, key, texts } = at;
+    let mut basket = TillBasket::new(till, trade, Tender::Card, guest_tokens::new_secret(&key), clerk.name);
+    basket.expected = form.expected;
+    let (id, order, is_queued) =
+        phone_orders::send_basket_link(&app, key.key(), basket, &email, texts.language().tag()).await?;
+    let link = PaymentLinkBody::new(&app, id, &order, is_queued);
+    let reservation = ReservationBody::new(&app, (id, order.reservation, order.hold), texts)?;
+    Ok((StatusCode::CREATED, axum::Json(TillPhoneOrder { reservation, link })))
+}
+
+/// Send a subscriber's renewal link
+///
+/// It is the link of the subscriber's invitation, and goes to the same e-mail address.
+#[utoipa::path(
+    post, path = routes::TILL_RENEWAL_LINKS.path, tag = "box office", request_body = TillRenewalLinkForm,
+    params(("id" = String, Path, description = "The till's id")),
+    responses((status = 200, description = "The payment link", body = PaymentLinkBody)),
+)]
+async fn send_renewal_link(
+    at: TillContext,
+    Json(TillRenewalLinkForm { package_id, renewal_id }): Json<TillRenewalLinkForm>,
+) -> Result<axum::Json<PaymentLinkBody>, Problem> {
+    if package_id.partition() != own_venue(&at)? {
+        return Err(Problem::not_found("renewal"));
+    }
+    let cause = guest_tokens::new_secret(&at.key);
+    let (renewal, until_ms, is_queued) =
+        phone_orders::send_renewal_link(&at.app, at.key.key(), package_id, renewal_id, cause).await?;
+    Ok(axum::Json(PaymentLinkBody {
+        url: format!("{}{}", at.app.shop_url(), renewal_path(&renewal)),
+        email: renewal.buyer.email,
+        expires_at: format_timestamp(until_ms),
+        is_queued,
+    }))
+}
+
+fn validate_minutes(minutes: Option<u32>) -> Result<u32, Problem> {
+    let minutes = minutes.unwrap_or(DEFAULT_MINUTES);
     if !(1..=LINK_MINUTES_MAX).contains(&minutes) {
         return Err(Problem::invalid(
             "/expires_in_minutes",
             &format!("must be from 1 to {LINK_MINUTES_MAX}"),
         ));
     }
-    let email = form.email.trim().to_owned();
-    let request = PaymentLinkRequest::new(id, email, clerk.name, minutes, guest_tokens::new_secret(&key));
-    let (order, is_queued) =
-        phone_orders::send_payment_link(&app, key.key(), request, texts.language().tag()).await?;
-    Ok(axum::Json(PaymentLinkBody {
-        url: payment_link_url(&app, id, &order),
-        expires_at: format_timestamp(order.link.expires_at_ms),
-        email: order.link.email,
-        is_queued,
-    }))
+    Ok(minutes)
 }

@@ -272,7 +272,7 @@ impl From<CardState> for TillBalance {
     }
 }
 
-fn own_venue(at: &TillContext) -> Result<u32, OfficeRefusal> {
+pub(super) fn own_venue(at: &TillContext) -> Result<u32, OfficeRefusal> {
     let office = at.till.office();
     if office.is_venue_office() { Ok(office.venue()) } else { Err(OfficeRefusal::OtherOffice) }
 }

@@ -32,7 +32,7 @@ pub(super) struct Basket {
     pub(super) others: Vec<BasketEntry>,
     /// Entries that stay in the cookie without being shown.
     hidden: Vec<BasketEntry>,
-    /// True for an exchange, a phone order or a waitlist offer. Each has its own link and is paid by itself.
+    /// True for an exchange, a phone order or a waitlist offer. Each has its own link, and takes no other holds.
     pub(super) is_standalone: bool,
 }
 
@@ -113,7 +113,14 @@ impl Basket {
             is_standalone,
         };
         match hold {
-            Some(hold) => basket.lines.push(BasketLine::new(id, hold, details, String::new())),
+            Some(hold) => {
+                for (other, held) in other_link_holds(page_context, id, &hold)? {
+                    let details =
+                        public_details(page_context, held.performance).ok_or_else(Problem::hold_expired)?;
+                    basket.lines.push(BasketLine::new(other, held, details, format!("{other}.")));
+                }
+                basket.lines.push(BasketLine::new(id, hold, details, String::new()));
+            }
             None => basket.lost.push((id, details)),
         }
         if !is_standalone {
@@ -273,6 +280,25 @@ impl BasketLine {
     fn is_canceled(&self) -> bool {
         self.details.performance.status == PerformanceStatus::Cancelled
     }
+}
+
+/// Returns the other open holds that the payment link of `hold` covers.
+pub(super) fn other_link_holds(
+    page_context: &PageContext,
+    id: HoldId,
+    hold: &Hold,
+) -> Result<Vec<(HoldId, Hold)>, Problem> {
+    if !hold.is_reservation() {
+        return Ok(Vec::new());
+    }
+    Ok(read_ledger(&page_context.app.replica, |ledger| {
+        let listed = ledger.payment_link(hold.performance, id)?.map(|link| link.holds).unwrap_or_default();
+        let mut holds = Vec::new();
+        for other in listed.into_iter().filter(|other| *other != id) {
+            holds.extend(ledger.hold(other)?.map(|held| (other, held)));
+        }
+        Ok(holds)
+    })?)
 }
 
 /// Returns whether the visitor placed the hold in the shop.

@@ -9,13 +9,14 @@ use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::selling::guest_tokens;
 use marquee_http::web::campaigns::visitor_campaign;
 use marquee_http::{Problem, kinds};
+use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
 use marquee_ledger::{HoldId, OrderId};
 use marquee_services::office::read_ledger;
 use marquee_services::selling::use_cases::{self, BasketItem, Contact, OrderInput};
 use serde::Deserialize;
 
-use super::basket::{Basket, BasketLookup, checkout_path, parse_holds, selection_path};
+use super::basket::{Basket, BasketLookup, checkout_path, other_link_holds, parse_holds, selection_path};
 use super::basket_cookie::BasketCookie;
 use super::checkout_access::{checkout_proof_cookie, grant_booking, previous_attempt, redirect_to_booking};
 use super::checkout_cards::remembered_cards;
@@ -69,7 +70,17 @@ pub(crate) async fn show_checkout(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     if let Some(secret) = guest_tokens::decode(&query.key) {
-        return Ok(open_checkout(&page_context, id, secret));
+        let mut response = open_checkout(&page_context, id, secret);
+        // A declined payment or a canceled performance leads to the checkout of another of the link's holds.
+        if let Some(hold) =
+            page_context.app.selling.find_hold(id)?.filter(|hold| link_token(hold.secret) == secret)
+        {
+            for (other, _hold) in other_link_holds(&page_context, id, &hold)? {
+                let cookie = page_context.exchange_cookie(other, secret);
+                response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
+            }
+        }
+        return Ok(response);
     }
     let named = parse_holds(&query.with);
     let mut basket = open_basket!(&page_context, Basket::load(&page_context, id, &named)?);

@@ -11,8 +11,8 @@ use marquee_http::selling::guest_tokens;
 use marquee_http::web::cookies;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{Holder, Secret};
-use marquee_ledger::office::phone_orders::link_token;
 use marquee_ledger::order::PaymentStatus;
+use marquee_ledger::read::Reader;
 use marquee_ledger::{Hold, HoldId, Order, OrderId, PerformanceId};
 
 use super::confirmation::mark_buying_browser;
@@ -53,7 +53,7 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
                         Some(order)
                     }
                     // A used payment link must not look expired, or its customer might buy again.
-                    Some(order) if has_used_link(page_context, &order) => {
+                    Some(order) if has_used_link(page_context, &ledger, &order)? => {
                         return Err(Problem::new(kinds::HOLD_ORDERED));
                     }
                     Some(_) | None => None,
@@ -67,11 +67,11 @@ pub(super) fn find_own_hold(page_context: &PageContext, id: HoldId) -> Result<Ho
     }
 }
 
-/// Returns whether the visitor opened the payment link of the reservation that became `order`. A till's sale has a new
-/// secret, so any token passes for it. The result must therefore grant no access.
-fn has_used_link(page_context: &PageContext, order: &Order) -> bool {
-    let token = page_context.credentials().token;
-    token.is_some_and(|token| order.sold_by().is_some() || token == link_token(order.original_secret()))
+/// Returns whether the visitor opened the payment link of the reservation that became `order`. The order has a new
+/// secret, so any token passes. The result must therefore grant no access.
+fn has_used_link(page_context: &PageContext, ledger: &Reader<'_>, order: &Order) -> Result<bool, Failure> {
+    Ok(page_context.credentials().token.is_some()
+        && (order.sold_by().is_some() || ledger.order_extension(order.id)?.taken_by.is_some()))
 }
 
 /// Builds the cookie that proves that this browser placed a guest's hold, for use after the ledger has deleted it.

@@ -317,6 +317,7 @@ fn extension_ms(basket: &Basket, deadline_ms: u64) -> u64 {
         let extension_ms = line.details.performance.sale.pace.extension_ms;
         let is_used_up = match basket.lines.len() {
             1 => line.hold.extended,
+            _ if line.hold.is_reservation() => true,
             _ => deadline_ms + extension_ms > line.id.millis() + MAX_HOLD_MS,
         };
         if is_used_up { 0 } else { extension_ms }

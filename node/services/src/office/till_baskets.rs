@@ -44,7 +44,7 @@ pub async fn quote_basket(
     Ok(*amounts)
 }
 
-async fn submit(
+pub(super) async fn submit(
     selling: &SalesService,
     replica: &Replica,
     key: Option<RequestKey>,
@@ -71,7 +71,7 @@ fn find_obstacle(
 ) -> Result<Option<Problem>, Problem> {
     let mut sold: Vec<PerformanceId> = Vec::new();
     let mut returned = None;
-    if let BasketTrade::Sale(sale) = &basket.trade {
+    if let BasketTrade::Sale(sale) | BasketTrade::PaymentLink { sale, .. } = &basket.trade {
         sold.extend(sale.items.iter().flat_map(BasketItem::performances));
     } else if let BasketTrade::Credit(back) = &basket.trade {
         returned = Some(back.order);

@@ -5,6 +5,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_http::api::display_text::{format_seat, format_venue};
 use marquee_http::extract::{Id, Query};
+pub(crate) use marquee_http::office::phone_orders::renewal_path;
 use marquee_http::selling::guest_tokens;
 use marquee_http::{App, Problem};
 use marquee_ledger::command::{SeatOrArea, Secret};
@@ -68,16 +69,6 @@ pub(crate) struct RenewalQuery {
 pub(crate) struct RenewalOffer {
     pub(crate) package: ShopPackage,
     pub(crate) renewal: Renewal,
-}
-
-/// Returns the path and query of a subscriber's link.
-pub(crate) fn renewal_path(renewal: &Renewal) -> String {
-    format!(
-        "/packages/{}/renewal?key={}.{}",
-        renewal.package,
-        renewal.id,
-        guest_tokens::encode(renewal.secret)
-    )
 }
 
 /// Returns the name of a renewal's status in forms and text keys.
