@@ -227,7 +227,7 @@ impl TillWorker<'_> {
                     | ReceiptEvent::Traded { tender: Tender::Cash { .. } | Tender::Split { .. }, .. }
             )
             && self.app.replica.now_ms() < receipt.at_ms + DRAWER_OPEN_WINDOW_MS;
-        let (tickets, slips) = build_printout(self.app, self.till, number, texts)?;
+        let (tickets, slips) = build_printout(self.app, self.till, number, &receipt.clerk, texts)?;
         let bytes =
             ticket_pdf::run_render_job(move || escpos::encode_roll_job(&tickets, &slips, opens_drawer))
                 .await?;

@@ -19,10 +19,12 @@ use crate::{App, Problem, selling::ticket_pdf};
 
 /// Returns a receipt's valid tickets and its slip. A ticket handout prints only the tickets, unless the slip has
 /// to explain that some have new codes. Any receipt of a basket prints the whole basket, with its vouchers.
+/// `clerk` is the name of the person who gets the printout.
 pub(super) fn build_printout(
     app: &App,
     till: TillId,
     number: u64,
+    clerk: &str,
     texts: Texts,
 ) -> Result<(Vec<PrintableBooking>, Vec<ReceiptPrintout>), Problem> {
     let extension = |number| read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, number));
@@ -35,7 +37,7 @@ pub(super) fn build_printout(
     let mut has_new_codes = false;
     for number in numbers {
         if let Some(card) = extension(number)?.and_then(|extension| extension.issued) {
-            slips.extend(card_voucher(app, till, receipt.session, card, texts)?);
+            slips.extend(card_voucher(app, till, &receipt, clerk, card, texts)?);
             continue;
         }
         let tickets = ReceiptTickets::load(app, till, &load_receipt(app, till, number)?.0)?;
@@ -295,6 +297,17 @@ fn closing_summary_lines(
     lines.extend([
         pair("slip-sold", texts.number(session.sold.into())),
         pair("slip-returned", texts.number(session.returned.into())),
+    ]);
+    if let Some(back) = &body.reversals {
+        let sums = [
+            ("till-sum-voided", back.voided),
+            ("till-sum-returned", back.returned),
+            ("till-sum-returned-cards", back.returned_cards),
+            ("till-sum-paid-out", back.paid_out),
+        ];
+        lines.extend(sums.into_iter().filter(|sum| sum.1 != 0).map(|(key, amount)| pair(key, money(amount))));
+    }
+    lines.extend([
         pair("slip-tender-card", money(session.card)),
         pair("slip-tender-invoice", money(session.invoice - body.resellers.unwrap_or(0))),
     ]);

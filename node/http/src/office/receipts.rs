@@ -20,6 +20,7 @@ use marquee_ledger::{BookingNumber, Currency, Order, OrderId, OrganizationId, Pe
 use marquee_print::receipt;
 use marquee_services::branding::Branding;
 use marquee_services::office::read_ledger;
+use marquee_services::office::reports::Reversals;
 use marquee_services::office::tills::{self, CardSettlement};
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
@@ -85,6 +86,9 @@ pub(super) struct TillReceiptBody {
     /// out. Omitted if there were none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) gift_cards_sold: Option<i64>,
+    /// For a closing: the session's voids, returns and payouts. Omitted if there were none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reversals: Option<TillReversals>,
     /// The current balances of the cards in `gift_cards`. Returned only in the response to a completed trade.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     balances: Vec<TillBalance>,
@@ -123,6 +127,19 @@ pub(super) struct TillReceiptBody {
     /// `is_exchange_pending`, it is a preview: hand out its tickets only once the card payment is confirmed.
     #[serde(skip_serializing_if = "Option::is_none")]
     booking: Option<OfficeBooking>,
+}
+
+/// The amounts that a till session took back or paid out, in minor units.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct TillReversals {
+    /// The price of the tickets and cards that were returned in the session that sold them.
+    pub(super) voided: i64,
+    /// The price of all other returned tickets and cards, including exchanges.
+    pub(super) returned: i64,
+    /// The part of `voided` and `returned` that was for gift cards and passes.
+    pub(super) returned_cards: i64,
+    /// The refunds that were already owed when the till paid them.
+    pub(super) paid_out: i64,
 }
 
 /// The sums of a basket's consecutive receipts, in minor units. The customer gets one slip with these.
@@ -323,6 +340,7 @@ impl TillReceiptBody {
             rounding,
             gift_cards: (gift_cards != 0).then_some(gift_cards),
             gift_cards_sold: None,
+            reversals: None,
             balances: Vec::new(),
             basket: None,
             cards,
@@ -392,8 +410,15 @@ impl TillReceiptBody {
             let (tax, sold) = ledger.receipts_takings(self.till_id, sums.first_receipt, self.number)?;
             let returned = ledger.reseller_returns(self.till_id, sums.first_receipt, self.number)?;
             let paid = ledger.receipts_paid_by_cards(self.till_id, sums.first_receipt, self.number)?;
+            let back = Reversals::of_session(ledger, self.till_id, sums.first_receipt, self.number)?;
             Ok(Self {
                 kind: "closing",
+                reversals: (back != Reversals::default()).then_some(TillReversals {
+                    voided: back.voided,
+                    returned: back.returned,
+                    returned_cards: back.cards,
+                    paid_out: back.paid_out,
+                }),
                 sums: Some(TillSessionBody::new(self.session, sums)),
                 tax: ReceiptTax::list(&tax),
                 resellers: (returned != 0).then_some(-returned),
@@ -579,6 +604,7 @@ async fn list_receipts(
 /// Download a receipt and its tickets as PDF
 ///
 /// Tickets whose codes were replaced since the receipt are left out. Use a hand-out to print those.
+/// A new card's code is included only for the clerk who sold it, and for ten minutes after its payment.
 #[utoipa::path(
     get, operation_id = "receipt_pdf", path = routes::RECEIPT_PDF.path, tag = "box office",
     params(("id" = String, Path, description = "The till's id"), ("number" = u64, Path, description = "The receipt's number")),
@@ -590,8 +616,8 @@ async fn download_receipt_pdf(
     who: StaffCredentials,
     RequestLanguage(texts): RequestLanguage,
 ) -> Result<Response, Problem> {
-    who.authorize(&app, till.office(), StaffPermission::Counter)?;
-    let (tickets, slips) = build_printout(&app, till, number, texts)?;
+    let clerk = who.authorize(&app, till.office(), StaffPermission::Counter)?.name;
+    let (tickets, slips) = build_printout(&app, till, number, &clerk, texts)?;
     let owner = OrganizationId::from_owner(office_venue(&app, till.office())?.stamp.owner);
     ticket_pdf::run_render_job(move || receipt::render_roll_pdf(&tickets, &slips))
         .await

@@ -107,12 +107,15 @@ struct ClerkTotalsBody {
     currency: Currency,
     /// Tickets that were returned in the till session that sold them.
     voided_tickets: i64,
-    /// The price of the voided tickets.
+    /// The price of the voided tickets, gift cards and passes.
     voided: i64,
     /// All other returned tickets, including exchanges.
     returned_tickets: i64,
-    /// The price of the returned tickets.
+    /// The price of the returned tickets, gift cards and passes.
     returned: i64,
+    /// The refunds that were already owed when the clerk paid them. Omitted if there were none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    paid_out: Option<i64>,
     /// Complimentary tickets.
     comps: i64,
 }
@@ -213,6 +216,7 @@ async fn read_venue_report(
         clerk: closing.receipt.clerk,
     });
     let clerks = figures.clerks.into_iter().map(|((clerk, currency), totals)| ClerkTotalsBody {
+        paid_out: figures.payouts.get(&(clerk.clone(), currency)).copied(),
         clerk,
         currency,
         voided_tickets: totals.voided_tickets,

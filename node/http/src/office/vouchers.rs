@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use marquee_ledger::cards::{CardOrigin, CardState, CardStatus};
 use marquee_ledger::ids::CardId;
+use marquee_ledger::office::till::Receipt;
 use marquee_ledger::{Order, TillId};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_print::ticket::PrintableBooking;
@@ -12,6 +13,9 @@ use marquee_texts::Texts;
 
 use super::staff::office_venue;
 use crate::{App, Problem};
+
+/// The time after a card's payment during which its code can be printed.
+const CODE_PRINT_WINDOW_MS: u64 = 10 * 60_000;
 
 /// Replaces the sheet's tickets that have a series barcode with one line each on that barcode's voucher.
 pub(super) fn move_series_tickets(
@@ -46,26 +50,30 @@ pub(super) fn move_series_tickets(
     Ok(())
 }
 
-/// Returns the voucher of a card that was issued in `session`. A code is as good as cash, so it prints only while that
-/// session is open. A preprinted card needs no voucher.
+/// Returns the voucher of a card that was issued by the trade whose last receipt is `receipt`. A preprinted card needs none.
 pub(super) fn card_voucher(
     app: &App,
     till: TillId,
-    session: u32,
+    receipt: &Receipt,
+    clerk: &str,
     card: CardId,
     texts: Texts,
 ) -> Result<Option<ReceiptPrintout>, Problem> {
-    let current = read_ledger(&app.replica, |ledger| ledger.till(till))?;
-    let is_open = current.session.is_some() && current.sessions == session;
     let state = load_card(app, card)?;
-    let Some(code) =
-        state.card.code_for_buyer().filter(|_code| is_open && state.status == CardStatus::Active)
-    else {
+    let Some(code) = state.card.code_for_buyer().filter(|_code| state.status == CardStatus::Active) else {
         return Ok(None);
     };
+    let title = card_title(&state, texts);
+    let language = texts.language().tag().to_owned();
+    if !may_print_code(app, till, receipt, clerk)? {
+        let lines = vec![
+            PrintoutLine::Heading(format!("{title} …{}", state.card.suffix())),
+            PrintoutLine::Text(texts.t("slip-code-withheld").into_owned()),
+        ];
+        return Ok(Some(ReceiptPrintout { title, language, lines }));
+    }
     let venue = office_venue(app, till.office())?;
     let zone = app.replica.catalog_cache().read().time_zone(venue.id);
-    let title = card_title(&state, texts);
     let mut lines = vec![
         PrintoutLine::Heading(title.clone()),
         balance_line(&state, texts),
@@ -77,7 +85,18 @@ pub(super) fn card_voucher(
         state.card.expires_at_ms.map(|at_ms| texts.format_time(at_ms.saturating_sub(1), &zone, 0).text);
     lines.extend(expiry.map(|time| PrintoutLine::Pair(texts.t("slip-valid-until").into_owned(), time)));
     lines.extend(app.is_test_mode().then(|| PrintoutLine::Text(texts.t("test-mode-sale").into_owned())));
-    Ok(Some(ReceiptPrintout { title, language: texts.language().tag().to_owned(), lines }))
+    Ok(Some(ReceiptPrintout { title, language, lines }))
+}
+
+/// A code is as good as cash, so only the clerk who sold it can print it, while the customer is still at the open till.
+fn may_print_code(app: &App, till: TillId, receipt: &Receipt, clerk: &str) -> Result<bool, Problem> {
+    let current = read_ledger(&app.replica, |ledger| ledger.till(till))?;
+    let basket = read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, receipt.number))?;
+    let paid_at_ms = basket.and_then(|basket| basket.confirmed_at_ms).unwrap_or(receipt.at_ms);
+    Ok(receipt.clerk == clerk
+        && current.session.is_some()
+        && current.sessions == receipt.session
+        && app.replica.now_ms() < paid_at_ms + CODE_PRINT_WINDOW_MS)
 }
 
 /// Lists each card's sum of `parts`, with its current balance.

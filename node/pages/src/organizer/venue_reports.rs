@@ -19,6 +19,9 @@ use super::view_models::Breadcrumb;
 
 /// Maximum number of rows that the page shows for each report. Exports have all rows.
 const SHOWN_ROWS_MAX: usize = 200;
+/// The last column appears only if the period has a payout, so that the download keeps its released layout.
+const CLERK_COLUMNS: &[&str] =
+    &["clerk", "voided_tickets", "voided", "returned_tickets", "returned", "comps", "currency", "paid_out"];
 
 #[derive(Template)]
 #[template(path = "organizer/reports.html")]
@@ -74,7 +77,9 @@ pub(super) async fn show_reports(
     let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
     let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
     let sections = [ReportKind::Closings, ReportKind::Clerks, ReportKind::Takings, ReportKind::Resellers]
-        .map(|kind| ReportSection::new(&organizer.localizer, kind.table(), &kind.rows(app, &venue, &report)));
+        .map(|kind| {
+            ReportSection::new(&organizer.localizer, kind.table(&report), &kind.rows(app, &venue, &report))
+        });
     let (name, path) = (&venue.facts.name, format!("/organizer/venues/{id}"));
     organizer.page_context.render(&ReportsPage {
         frame: organizer.page_context.layout(NavItem::Organize),
@@ -98,11 +103,11 @@ pub(super) async fn export_report(
     let organizer = OrganizerContext::authorize(page_context)?;
     let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
     let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
-    Ok(kind.table().respond(Format::from_uri(&uri), kind.rows(app, &venue, &report)))
+    Ok(kind.table(&report).respond(Format::from_uri(&uri), kind.rows(app, &venue, &report)))
 }
 
 impl ReportKind {
-    const fn table(self) -> Spreadsheet {
+    fn table(self, report: &PeriodReport) -> Spreadsheet {
         match self {
             Self::Closings => Spreadsheet {
                 name: "closings",
@@ -119,18 +124,10 @@ impl ReportKind {
                     "currency",
                 ],
             },
-            Self::Clerks => Spreadsheet {
-                name: "clerks",
-                columns: &[
-                    "clerk",
-                    "voided_tickets",
-                    "voided",
-                    "returned_tickets",
-                    "returned",
-                    "comps",
-                    "currency",
-                ],
-            },
+            Self::Clerks => {
+                let count = CLERK_COLUMNS.len() - usize::from(report.figures.payouts.is_empty());
+                Spreadsheet { name: "clerks", columns: &CLERK_COLUMNS[..count] }
+            }
             Self::Takings => {
                 Spreadsheet { name: "takings", columns: &["seller", "cash", "card", "invoice", "currency"] }
             }
@@ -175,7 +172,7 @@ impl ReportKind {
             }
             Self::Clerks => {
                 for ((clerk, currency), totals) in &figures.clerks {
-                    rows.push(vec![
+                    let mut row = vec![
                         Cell::text(clerk),
                         Cell::Integer(totals.voided_tickets),
                         Cell::Money(totals.voided, *currency),
@@ -183,7 +180,10 @@ impl ReportKind {
                         Cell::Money(totals.returned, *currency),
                         Cell::Integer(totals.comps),
                         Cell::text(currency.code()),
-                    ]);
+                    ];
+                    let paid_out = figures.payouts.get(&(clerk.clone(), *currency)).copied().unwrap_or(0);
+                    row.extend((!figures.payouts.is_empty()).then_some(Cell::Money(paid_out, *currency)));
+                    rows.push(row);
                 }
             }
             Self::Takings => {

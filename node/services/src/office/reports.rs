@@ -4,14 +4,16 @@
 //! minor units. A *seller* is the organization that owns an event, which in a shared hall need not own the venue.
 
 mod resellers;
+mod reversals;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use marquee_ledger::history::Actor;
-use marquee_ledger::office::till::{Receipt, ReceiptEvent, ReceiptLines, Session, Tender};
+use marquee_ledger::office::till::{Receipt, ReceiptEvent, Session, Tender};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{Currency, FatalError, OfficeId, Order, OrganizationId, PerformanceId, TillId};
+use marquee_ledger::{Currency, FatalError, OfficeId, OrganizationId, PerformanceId, TillId};
+
+pub use self::reversals::Reversals;
 
 /// Maximum number of receipts and orders that one report reads.
 pub const RECORDS_MAX: usize = 500_000;
@@ -33,6 +35,8 @@ pub struct OfficeReport {
     pub closings: Vec<TillClosing>,
     /// Voids, returns and comps by the clerk's name.
     pub clerks: BTreeMap<(String, Currency), ClerkTotals>,
+    /// The [owed refunds](Reversals::paid_out) that those clerks paid, if any.
+    pub payouts: BTreeMap<(String, Currency), i64>,
     /// The tills' sales minus returns, by seller. The seller is `None` if the performance has left the catalog.
     pub takings: BTreeMap<(Option<OrganizationId>, Currency), Takings>,
     /// Reported sales by the branch's name and id, and by seller.
@@ -65,11 +69,11 @@ impl TillClosing {
 pub struct ClerkTotals {
     /// Tickets that were returned in the till session that sold them.
     pub voided_tickets: i64,
-    /// The price of the voided tickets.
+    /// The price of the voided tickets, gift cards and passes.
     pub voided: i64,
     /// All other returned tickets, including exchanges.
     pub returned_tickets: i64,
-    /// The price of the returned tickets.
+    /// The price of the returned tickets, gift cards and passes.
     pub returned: i64,
     /// Complimentary tickets.
     pub comps: i64,
@@ -211,15 +215,17 @@ impl OfficeReport {
         if let (Some(lines), Tender::Free { .. }) = (sold, tender) {
             self.clerk_totals(receipt).comps += lines.places.len() as i64;
         }
-        if let Some(lines) = returned.as_ref().filter(|lines| !lines.places.is_empty()) {
+        let mut sums = Reversals::default();
+        let is_void = sums.add(ledger, till, receipt)?;
+        let tickets = returned.as_ref().map_or(0, |lines| lines.places.len() as i64);
+        if tickets > 0 || sums != Reversals::default() {
             let totals = self.clerk_totals(receipt);
-            let (tickets, amount) = if is_void(ledger, till, receipt, lines)? {
-                (&mut totals.voided_tickets, &mut totals.voided)
-            } else {
-                (&mut totals.returned_tickets, &mut totals.returned)
-            };
-            *tickets += lines.places.len() as i64;
-            *amount += lines.price();
+            *(if is_void { &mut totals.voided_tickets } else { &mut totals.returned_tickets }) += tickets;
+            totals.voided += sums.voided;
+            totals.returned += sums.returned;
+        }
+        if sums.paid_out > 0 {
+            *self.payouts.entry((receipt.clerk.clone(), receipt.currency)).or_default() += sums.paid_out;
         }
         Ok(())
     }
@@ -227,27 +233,6 @@ impl OfficeReport {
     fn clerk_totals(&mut self, receipt: &Receipt) -> &mut ClerkTotals {
         self.clerks.entry((receipt.clerk.clone(), receipt.currency)).or_default()
     }
-}
-
-/// Returns whether the returned tickets were sold in the same till session, or their exchange did not take effect.
-fn is_void(
-    ledger: &Reader<'_>,
-    till: TillId,
-    receipt: &Receipt,
-    returned: &ReceiptLines,
-) -> Result<bool, FatalError> {
-    if let Some(sold) = receipt.ticket_order_id()
-        && ledger.order(sold)?.is_none()
-    {
-        return Ok(true);
-    }
-    let order = ledger.order(returned.order)?;
-    let Some(Actor::Clerk { receipt: Some((sold_at, number)), .. }) = order.as_ref().and_then(Order::sold_by)
-    else {
-        return Ok(false);
-    };
-    let sale = ledger.till_receipt(*sold_at, *number)?;
-    Ok(*sold_at == till && sale.is_some_and(|(sale, _notes)| sale.session == receipt.session))
 }
 
 /// Finds by bisection a number above which a till's receipts are from `end_ms` or later.

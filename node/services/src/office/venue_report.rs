@@ -9,7 +9,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::read::Reader;
 use marquee_ledger::rules::Channel;
-use marquee_ledger::{FatalError, OrganizationId, PerformanceId, VenueId};
+use marquee_ledger::{FatalError, PerformanceId, VenueId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::sales_index::views::orders::{OrderList, split_recency};
 use marquee_state::sales_index::{SalesIndex, View};
@@ -83,10 +83,8 @@ fn read_figures(
                 catalog.upcoming_at_venue(venue, 0).map(|performance| performance.id).collect()
             });
     }
-    let seller_of = |id: PerformanceId| {
-        let catalog = replica.catalog_cache().read();
-        Some(OrganizationId::from_owner(catalog.event_or_draft(catalog.performance(id)?.event)?.stamp.owner))
-    };
+    let seller_of =
+        |id: PerformanceId| Resource::Performance(id).organization(&replica.catalog_cache().read());
     Ok(OfficeReport::read_with(&ledger, number, &seller_of, &performances, time)?)
 }
 

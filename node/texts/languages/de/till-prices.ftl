@@ -12,3 +12,4 @@ slip-balance = Aktuelles Guthaben
 slip-visits = Verbleibende Besuche
 slip-valid-until = Gültig bis
 slip-valid-at = Nur hier gültig: { $venue }
+slip-code-withheld = Den Code kann nur die Kassenkraft drucken, die die Karte verkauft hat, und nur zehn Minuten lang. Die Leitung kann in der Verwaltung einen neuen Code ausstellen.

@@ -12,3 +12,4 @@ slip-balance = Current balance
 slip-visits = Visits left
 slip-valid-until = Valid until
 slip-valid-at = Valid only at { $venue }
+slip-code-withheld = The code prints only for the clerk who sold the card, within ten minutes. A manager can issue a new code in the back office.

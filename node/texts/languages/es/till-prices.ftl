@@ -12,3 +12,4 @@ slip-balance = Saldo actual
 slip-visits = Visitas restantes
 slip-valid-until = Caduca
 slip-valid-at = Solo se acepta en { $venue }
+slip-code-withheld = Solo quien vendió la tarjeta puede imprimir el código, y solo durante diez minutos. Un responsable puede emitir un código nuevo en la administración.
