@@ -190,3 +190,6 @@ pub const CONFIRMATION_TIMES: Level = Level(21);
 
 /// From this feature level on, staff can correct, pay out and extend cards, and erasure covers the reasons in their history.
 pub const CARD_CORRECTIONS: Level = Level(21);
+
+/// From this feature level on, a series that has subscribers can gain a date, on which their seats are kept.
+pub const ADDED_DATES: Level = Level(21);

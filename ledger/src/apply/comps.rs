@@ -8,6 +8,9 @@ use super::{CommandResult, LedgerEntry, seat_selection};
 use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice};
 use crate::comps::{COMP_GATEWAY, CompRequest};
 use crate::history::{Actor, OrderAction};
+use crate::hold::Hold;
+use crate::ids::HoldId;
+use crate::order::Buyer;
 use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
 
@@ -34,6 +37,17 @@ impl LedgerEntry<'_> {
         let granted =
             ValidatedHold { places, customers, ticket_limit: 0, currency, expires_at_ms: now_ms, pricing };
         let (id, hold) = self.make_hold(&hold, granted)?;
+        self.book_comp(id, hold, recipient, &Cause { reason, actor: Actor::Account(*by) })
+    }
+
+    /// Books a new hold whose tickets are free.
+    pub(super) fn book_comp(
+        &mut self,
+        id: HoldId,
+        hold: Hold,
+        recipient: &Buyer,
+        cause: &Cause<'_>,
+    ) -> CommandResult {
         let payment = PaymentChoice {
             gateway: COMP_GATEWAY.to_owned(),
             method: String::new(),
@@ -46,7 +60,7 @@ impl LedgerEntry<'_> {
         let outcome = self.make_order(id, hold, &[], recipient, &payment, None)?;
         if let Outcome::Ordered { order, .. } = outcome {
             let mut order = self.load_order(order)?;
-            self.add_remark(&mut order, OrderAction::Comped, &Cause { reason, actor: Actor::Account(*by) });
+            self.add_remark(&mut order, OrderAction::Comped, cause);
             self.save_order(&mut order)?;
         }
         Ok(outcome)

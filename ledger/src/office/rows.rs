@@ -42,7 +42,7 @@ use crate::migration::{ClaimRecord, TrackedTable, venue_from_key};
 use crate::on_sales::OnSaleRecord;
 use crate::order::Order;
 use crate::order_extension::OrderExtension;
-use crate::packages::{Package, PackageHold, Renewal, Subscription};
+use crate::packages::{KeptDate, Package, PackageHold, Renewal, Subscription};
 use crate::person::{CountedByMailbox, FormerLimit};
 use crate::promo_codes::{CodeUsage, DeclinedHold, EventCodes, HeldBackSeats, PromoCode, ReturnedUses};
 use crate::record;
@@ -163,6 +163,7 @@ kinds! {
     241 Remove PackageHold; // performance, hold
     242 Remove Subscription; // package, first order of the set
     243 Keep Renewal; // package, renewal
+    249 Remove KeptDate; // performance, first order of the subscription
     160 KeepWithCard Card; // own office, card
     161 KeepWithCard CardOfCode; // own office, `CardKey`
     162 KeepWithCard CardEntry; // own office, `history_key`

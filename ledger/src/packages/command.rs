@@ -3,10 +3,10 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::{PackageDefinition, Subscriber};
+use super::{AddedDateRequest, PackageDefinition, Subscriber};
 use crate::command::{Holder, Secret, Selection};
 use crate::extended::ExtendedRefusal;
-use crate::ids::{OrganizationId, PackageId, PerformanceId, RenewalId};
+use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
 use crate::waiting_room::RoomPass;
 
 /// Arguments of [`ExtendedCommand::Package`](crate::ExtendedCommand::Package).
@@ -66,6 +66,17 @@ pub enum PackageAction {
     /// Releases and deletes a renewal, if it exists.
     #[stored(since = 20)]
     Erase(RenewalId),
+    /// Books or reserves a subscriber's seats on an added date. Seats that somebody else has are left out.
+    #[stored(since = 21)]
+    TakeAddedDate(AddedDateRequest),
+    /// Puts the seats that are kept on an added date on sale.
+    #[stored(since = 21, fields = 2)]
+    ReleaseAddedDate {
+        /// The added performance.
+        performance: PerformanceId,
+        /// The first order of a subscription. `None` selects all, but leaves their reservations.
+        subscription: Option<OrderId>,
+    },
 }
 
 /// A buyer's choice of seats in a package.
@@ -155,6 +166,14 @@ pub enum PackageRefusal {
     #[error("only the box office can renew with other seats")]
     #[stored(since = 20)]
     OtherSeats,
+    /// Subscribers could not attend the added performance.
+    #[error("an added performance must be neither canceled nor past")]
+    #[stored(since = 21)]
+    DateNotUpcoming,
+    /// The subscription has ended, or already has a ticket or reservation for the added date, or all its seats are taken.
+    #[error("no seats are kept for this subscriber on this date")]
+    #[stored(since = 21)]
+    NoKeptSeats,
 }
 
 impl PackageCommand {

@@ -7,21 +7,27 @@
 //!
 //! A [`Renewal`] keeps a subscriber's seats in the next season as killed seats.
 
+mod added_dates;
 mod command;
 mod pricing;
 mod queries;
 mod renewal;
 mod sale;
+mod subscribers;
 
+pub use added_dates::AddedDateRequest;
+pub(crate) use added_dates::{AddedDate, KeepingCursor, KeptDate, is_upcoming};
 pub use command::{PackageAction, PackageCommand, PackageHoldRequest, PackageRefusal};
 use marquee_schema::Stored;
 pub(crate) use pricing::{PackageDate, PricedSet, SetSeat};
 pub use queries::{OfferPrice, PackageOffer};
-pub(crate) use renewal::{KeptSeats, RenewalPhase};
+pub(crate) use renewal::{KeptSeats, RenewalPhase, select_typed_seats};
 pub use renewal::{Renewal, RenewalStatus, RenewalTerms, Subscriber};
 pub use sale::{PackageHold, PackageSale, SeriesTicket};
 pub(crate) use sale::{Subscription, derive_bits};
 use serde::Deserialize;
+pub use subscribers::{ActiveSubscription, AddedDateStatus};
+pub(crate) use subscribers::{SeatMap, SubscribedSeats};
 
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId};
 use crate::money::Currency;
@@ -85,7 +91,7 @@ pub struct PackageDefinition {
     pub description: String,
     /// Fixed once the package has a subscriber.
     pub kind: PackageKind,
-    /// Performances of one venue, seller and currency. A series that has a subscriber cannot gain any.
+    /// Performances of one venue, seller and currency. A series keeps its subscribers' seats on those that it gains.
     pub performances: Vec<PerformanceId>,
     /// Combinations that are not listed are not sold in the package.
     pub prices: Vec<PackagePrice>,
@@ -126,6 +132,13 @@ pub struct Package {
     pub(crate) prepared_through: OrderId,
     /// Start of the last performance when the package was saved. Closed renewals are deleted then.
     pub(crate) ends_at_ms: u64,
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) added: Vec<AddedDate>,
+    /// Set until all subscribers' seats are kept on the added dates.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) keeping: Option<KeepingCursor>,
 }
 
 impl PackagePrice {

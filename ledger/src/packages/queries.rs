@@ -6,10 +6,11 @@ use std::collections::btree_map::{BTreeMap, Entry};
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
-use super::{Package, PackageDate, PackageHold, PackageKind, Renewal, SeriesTicket};
+use super::{Package, PackageDate, PackageDefinition, PackageHold, PackageKind, Renewal, SeriesTicket};
 use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
 use crate::error::FatalError;
+use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::levels;
 use crate::office::rows::{OfficeRows, group_scope};
@@ -74,6 +75,60 @@ impl Reader<'_> {
             .filter_map(|index| offer_price(&package, &dates, index, now_ms, Steps::at(level)))
             .collect();
         Ok(PackageOffer { package, dates: dates.iter().map(|date| date.performance).collect(), prices })
+    }
+
+    /// Returns the offer that a package would have with other dates or prices, or `None` if they are invalid.
+    pub fn changed_package_offer(
+        &self,
+        level: Level,
+        package: Package,
+        definition: PackageDefinition,
+        now_ms: u64,
+    ) -> Result<Option<PackageOffer>, FatalError> {
+        let dates = self.package_dates(&definition.performances, 0, now_ms)?;
+        let Ok(shares) = definition.derive_shares(&dates) else { return Ok(None) };
+        let currency = dates[0].terms.currency;
+        self.package_offer_at_level(level, Package { definition, shares, currency, ..package }, now_ms)
+            .map(Some)
+    }
+
+    /// Returns how much less the tickets of `holds` would cost online in a package, in minor units. Holds for other
+    /// performances are ignored. Returns `None` unless the package covers several and is cheaper.
+    pub fn package_saving(
+        &self,
+        level: Level,
+        package: &Package,
+        holds: &[&Hold],
+        now_ms: u64,
+    ) -> Result<Option<i64>, FatalError> {
+        let remaining = self.remaining_dates(package, now_ms)?;
+        let mut chosen = Vec::new();
+        let mut price_lists = BTreeSet::new();
+        for date in &remaining {
+            let held = holds.iter().filter(|hold| hold.performance == date.performance);
+            let seats: Vec<PricedSeat> = held.flat_map(|hold| hold.places.iter().copied()).collect();
+            if !seats.is_empty() {
+                let mut prices: Vec<_> = seats
+                    .iter()
+                    .map(|seat| package.price_index(date, seat.category, seat.concession))
+                    .collect();
+                prices.sort_unstable();
+                price_lists.insert(prices);
+                chosen.push((date.performance, seats));
+            }
+        }
+        // A series has the same seats on every date.
+        if chosen.len() < 2 || (package.is_series() && price_lists.len() > 1) {
+            return Ok(None);
+        }
+        let singles: i64 = chosen.iter().flat_map(|(_date, seats)| seats).map(|seat| seat.price).sum();
+        let chosen = if package.is_series() { &chosen[..1] } else { &chosen[..] };
+        let Ok(set) = package.price_set(&remaining, chosen, SaleKind::Online, now_ms, Steps::at(level))
+        else {
+            return Ok(None);
+        };
+        let price: i64 = set.dates.iter().flat_map(|(_date, sale)| &sale.places).map(|seat| seat.price).sum();
+        Ok((price < singles).then_some(singles - price))
     }
 
     /// Returns the set that an open hold belongs to.
@@ -158,11 +213,21 @@ impl Reader<'_> {
     }
 
     fn remaining_dates(&self, package: &Package, now_ms: u64) -> Result<Vec<PackageDate>, FatalError> {
+        Ok(PackageDate::remaining(self.package_dates(&package.definition.performances, now_ms, now_ms)?))
+    }
+
+    /// Returns those of the performances that start after `after_ms`.
+    fn package_dates(
+        &self,
+        ids: &[PerformanceId],
+        after_ms: u64,
+        now_ms: u64,
+    ) -> Result<Vec<PackageDate>, FatalError> {
         let mut categories: BTreeMap<_, Vec<String>> = BTreeMap::new();
         let mut dates = Vec::new();
-        for id in &package.definition.performances {
+        for id in ids {
             let Some(record) =
-                self.performance_record(*id)?.filter(|record| now_ms < record.terms.starts_at_ms)
+                self.performance_record(*id)?.filter(|record| after_ms < record.terms.starts_at_ms)
             else {
                 continue;
             };
@@ -172,7 +237,7 @@ impl Reader<'_> {
             }
             dates.push(PackageDate::new(*id, &record, categories[&map].clone(), now_ms));
         }
-        Ok(PackageDate::remaining(dates))
+        Ok(dates)
     }
 }
 

@@ -186,16 +186,7 @@ impl Renewal {
     /// Selects all seats at a performance with these concession keys. A ticket type that it lacks becomes the default.
     #[must_use]
     pub fn selection(&self, concessions: &[String]) -> Selection {
-        let mut seats = Vec::new();
-        let mut areas = Vec::new();
-        for (place, ticket_type) in &self.seats {
-            let concession = super::pricing::key_index(concessions, ticket_type).unwrap_or(0);
-            match *place {
-                SeatOrArea::Seat(seat) => seats.push((seat, concession)),
-                SeatOrArea::Area(area) => areas.push(AreaRequest { area, concession, quantity: 1 }),
-            }
-        }
-        if areas.is_empty() { Selection::Seats(seats) } else { Selection::Areas(areas) }
+        select_typed_seats(&self.seats, concessions)
     }
 
     pub(crate) fn numbered_seats(&self) -> Vec<SeatIndex> {
@@ -204,10 +195,10 @@ impl Renewal {
 }
 
 impl Package {
-    /// Returns whether some of last season's subscribers have no renewal yet.
+    /// Returns whether some of last season's subscribers have no renewal yet, or some seats on an added date are not kept yet.
     #[must_use]
     pub fn is_preparing(&self) -> bool {
-        self.phase == RenewalPhase::Preparing
+        self.phase == RenewalPhase::Preparing || self.keeping.is_some()
     }
 
     /// Returns whether the package has a renewal deadline that has not passed.
@@ -216,9 +207,13 @@ impl Package {
         self.definition.renewal.is_some_and(|terms| now_ms < terms.until_ms)
     }
 
-    /// Returns whether renewals are to be prepared, released at the deadline, or deleted after the season.
+    /// Returns whether seats are to be kept, or renewals released at the deadline or deleted after the season.
     #[must_use]
     pub fn has_due_step(&self, now_ms: u64) -> bool {
+        self.keeping.is_some() || self.has_due_renewal_step(now_ms)
+    }
+
+    pub(crate) fn has_due_renewal_step(&self, now_ms: u64) -> bool {
         match self.phase {
             RenewalPhase::Idle => false,
             RenewalPhase::Preparing => true,
@@ -238,4 +233,18 @@ fn numbered_seats(seats: &[(SeatOrArea, String)]) -> Vec<SeatIndex> {
     }
     numbered.sort_unstable();
     numbered
+}
+
+/// See [`Renewal::selection`].
+pub(crate) fn select_typed_seats(typed: &[(SeatOrArea, String)], concessions: &[String]) -> Selection {
+    let mut seats = Vec::new();
+    let mut areas = Vec::new();
+    for (place, ticket_type) in typed {
+        let concession = super::pricing::key_index(concessions, ticket_type).unwrap_or(0);
+        match *place {
+            SeatOrArea::Seat(seat) => seats.push((seat, concession)),
+            SeatOrArea::Area(area) => areas.push(AreaRequest { area, concession, quantity: 1 }),
+        }
+    }
+    if areas.is_empty() { Selection::Seats(seats) } else { Selection::Areas(areas) }
 }

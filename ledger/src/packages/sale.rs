@@ -25,6 +25,10 @@ pub struct PackageHold {
     pub holds: Vec<(PerformanceId, HoldId)>,
     /// The share of each of this hold's seats, for repricing.
     pub(crate) shares: Vec<i64>,
+    /// See [`PackageSale::added_to`].
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub added_to: Option<OrderId>,
 }
 
 /// The set that an order belongs to.
@@ -40,6 +44,10 @@ pub struct PackageSale {
     pub renewal: Option<RenewalId>,
     /// The orders as they were placed, without later exchanges. In a series, all list the seats in the same order.
     pub orders: Vec<(PerformanceId, OrderId)>,
+    /// For the one order of a date that a series gained, the first order of the subscription. It has its own barcodes.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub added_to: Option<OrderId>,
 }
 
 /// The meaning of a series barcode at one performance.

@@ -78,6 +78,7 @@ impl LedgerEntry<'_> {
                 renewal: checked.renewal.as_ref().map(|renewal| renewal.id),
                 holds: set.clone(),
                 shares: shares.clone(),
+                added_to: None,
             };
             self.tables.offices.put_record(performance.0, hold.0, &row)?;
         }
@@ -148,12 +149,15 @@ impl LedgerEntry<'_> {
         sets: Vec<PackageHold>,
         basket: &[Order],
     ) -> Result<(), FatalError> {
-        for PackageHold { package, is_series, renewal, holds, .. } in sets {
+        for PackageHold { package, is_series, renewal, holds, added_to, .. } in sets {
             let orders = holds
                 .iter()
                 .filter_map(|(_performance, hold)| basket.iter().find(|order| order.hold == *hold));
             let orders = orders.map(|order| (order.performance, order.id)).collect();
-            self.record_package_sale(&PackageSale { package, is_series, renewal, orders }, &basket[0].buyer)?;
+            self.record_package_sale(
+                &PackageSale { package, is_series, renewal, orders, added_to },
+                &basket[0].buyer,
+            )?;
         }
         Ok(())
     }
@@ -161,6 +165,7 @@ impl LedgerEntry<'_> {
     /// Deletes the row of a hold that ends. Seats that it leaves free return to its renewal, if that is still open.
     pub(in crate::apply) fn end_package_hold(&mut self, id: HoldId, hold: &Hold) -> Result<(), FatalError> {
         let Some(set) = self.load_package_hold(id, hold)? else { return Ok(()) };
+        self.package_changes.subscriptions.extend(set.added_to.map(|first| (set.package, first)));
         self.package_changes.renewals.extend(set.renewal.map(|renewal| (set.package, renewal)));
         self.tables.offices.delete_record::<PackageHold>(hold.performance.0, id.0)
     }

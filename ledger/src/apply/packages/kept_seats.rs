@@ -28,11 +28,11 @@ impl LedgerEntry<'_> {
         self.revive_kept_seats(renewal)
     }
 
-    /// Stores new renewals and kills their free seats. Their seat numbers are those of the first of `dates`.
+    /// Stores renewals and kills their free seats on `dates`. Their seat numbers are those of the first date.
     pub(super) fn add_renewals(
         &mut self,
         dates: &[PackageDate],
-        mut renewals: Vec<Renewal>,
+        renewals: &mut [Renewal],
     ) -> Result<(), FatalError> {
         for date in dates {
             let performance = date.performance;
@@ -40,7 +40,7 @@ impl LedgerEntry<'_> {
             let kill = self.next_id(performance);
             let inventory = self.inventory_mut(performance)?;
             let mut killed: Vec<SeatIndex> = Vec::new();
-            for renewal in &mut renewals {
+            for renewal in &mut *renewals {
                 let is_free =
                     |seat: &SeatIndex| has_same_map && inventory.status(*seat) == Some(SeatStatus::Free);
                 let (seats, taken): (Vec<SeatIndex>, Vec<SeatIndex>) =
@@ -84,15 +84,16 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn revive_kept_seats(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
-        for kept in &renewal.kept {
-            let Some(mut kill) = tables::read_record::<KillRecord>(&*self.tables.kills, kept.kill)? else {
-                continue;
-            };
-            kill.seats.retain(|seat| !kept.seats.contains(seat));
-            self.save_kill(kept.kill, &kill)?;
-            revive(self.inventory_mut(kept.performance)?, kept)?;
-        }
-        Ok(())
+        renewal.kept.iter().try_for_each(|kept| self.revive_kill_part(kept))
+    }
+
+    pub(super) fn revive_kill_part(&mut self, kept: &KeptSeats) -> Result<(), FatalError> {
+        let Some(mut kill) = tables::read_record::<KillRecord>(&*self.tables.kills, kept.kill)? else {
+            return Ok(());
+        };
+        kill.seats.retain(|seat| !kept.seats.contains(seat));
+        self.save_kill(kept.kill, &kill)?;
+        revive(self.inventory_mut(kept.performance)?, kept)
     }
 
     /// Returns a copy of an inventory as [`take_kept_seats`](Self::take_kept_seats) would leave it.
@@ -128,7 +129,7 @@ impl LedgerEntry<'_> {
 }
 
 /// Frees the kept seats that their kill still owns.
-fn revive(inventory: &mut Inventory, kept: &KeptSeats) -> Result<(), FatalError> {
+pub(super) fn revive(inventory: &mut Inventory, kept: &KeptSeats) -> Result<(), FatalError> {
     let mut seats = kept.seats.clone();
     seats.retain(|seat| inventory.owner(*seat) == Some(kept.kill));
     inventory.transition_seats(seats.into_iter().map(SeatOrArea::Seat), killed_by(kept.kill), FREE_SEAT)

@@ -1,5 +1,6 @@
 //! Applies the commands for [packages](crate::packages).
 
+mod added_dates;
 mod holds;
 mod kept_seats;
 mod renewals;
@@ -13,10 +14,11 @@ use crate::command::Outcome;
 use crate::error::FatalError;
 use crate::extended::ExtendedOutcome;
 use crate::ids::{OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
+use crate::levels;
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::packages::{
-    MAX_PACKAGES, Package, PackageAction, PackageCommand, PackageDate, PackageDefinition, PackageKind,
-    PackageRefusal, Renewal, RenewalPhase, Subscription,
+    KeepingCursor, MAX_PACKAGES, Package, PackageAction, PackageCommand, PackageDate, PackageDefinition,
+    PackageKind, PackageRefusal, Renewal, RenewalPhase, Subscription,
 };
 
 /// The package orders and renewals that the current command has touched. Their seats and indexes are updated when it
@@ -25,11 +27,13 @@ use crate::packages::{
 pub(super) struct PackageChanges {
     pub(super) orders: BTreeSet<OrderId>,
     renewals: BTreeSet<(PackageId, RenewalId)>,
+    /// The first orders of the subscriptions whose seats on added dates may have to change.
+    subscriptions: BTreeSet<(PackageId, OrderId)>,
 }
 
 impl PackageChanges {
     pub(super) fn is_empty(&self) -> bool {
-        self.orders.is_empty() && self.renewals.is_empty()
+        self.orders.is_empty() && self.renewals.is_empty() && self.subscriptions.is_empty()
     }
 }
 
@@ -70,6 +74,12 @@ impl LedgerEntry<'_> {
             PackageAction::Notified { renewals, notices } => self.record_notices(id, renewals, *notices)?,
             PackageAction::Release(renewal) => self.release_renewal(id, *renewal)?,
             PackageAction::Erase(renewal) => self.erase_renewal(id, *renewal)?,
+            PackageAction::TakeAddedDate(request) => {
+                return self.take_added_date(id, request).map(ExtendedOutcome::Base);
+            }
+            PackageAction::ReleaseAddedDate { performance, subscription } => {
+                self.release_added_date(id, *performance, *subscription)?;
+            }
         }
         Ok(ExtendedOutcome::Base(Outcome::Done))
     }
@@ -85,6 +95,14 @@ impl LedgerEntry<'_> {
                 && let Some(renewal) = self.tables.offices.one::<Renewal>(package.0, id.0)?
             {
                 self.update_kept_seats(&renewal)?;
+            }
+        }
+        // A renewal that was just booked has freed its seats by now.
+        while let Some((id, first)) = self.package_changes.subscriptions.pop_first() {
+            if self.memory.sells_venue(id.partition())
+                && let Some(package) = self.find_package(id)?.filter(|package| !package.added.is_empty())
+            {
+                self.update_kept_dates(&package, first)?;
             }
         }
         Ok(())
@@ -133,7 +151,21 @@ impl LedgerEntry<'_> {
         });
         let shares =
             unchanged.map_or_else(|| definition.derive_shares(&dates), |old| Ok(old.shares.clone()))?;
+        let series = old
+            .as_ref()
+            .filter(|_old| definition.kind == PackageKind::Series && self.level >= levels::ADDED_DATES);
+        if let Some(old) = series
+            && self.has_subscribers(id)?
+        {
+            self.check_added_dates(old, &dates)?;
+        }
         // All checks passed; no rejection past this point.
+        let added =
+            series.map(|old| self.change_added_dates(old, definition)).transpose()?.unwrap_or_default();
+        let keeping = series.and_then(|old| {
+            let has_new_date = added.iter().any(|date| !old.added.contains(date));
+            if has_new_date { Some(KeepingCursor::Subscription(OrderId(0))) } else { old.keeping }
+        });
         let (subscriptions, renewal_count, imported_emails) =
             old.as_ref().map_or((0, 0, 0), |old| (old.subscriptions, old.renewal_count, old.imported_emails));
         let continued = old.filter(|old| old.definition.previous() == definition.previous());
@@ -150,6 +182,8 @@ impl LedgerEntry<'_> {
             phase: if definition.renewal.is_some() { RenewalPhase::Preparing } else { RenewalPhase::Idle },
             prepared_through: continued.map_or(OrderId(0), |old| old.prepared_through),
             ends_at_ms: dates.iter().map(|date| date.terms.starts_at_ms).max().unwrap_or(0),
+            added,
+            keeping,
         };
         Ok(self.advance_renewals(&mut package)?)
     }
@@ -164,8 +198,9 @@ impl LedgerEntry<'_> {
             return Err(PackageRefusal::Unknown.into());
         }
         let before = &old.definition;
-        // No seats would be sold or kept at an added performance.
-        let extends_series = new.kind == PackageKind::Series
+        // Below this level, no seats would be kept at an added performance.
+        let extends_series = self.level < levels::ADDED_DATES
+            && new.kind == PackageKind::Series
             && new.performances.iter().any(|id| !before.performances.contains(id));
         if ((before.kind != new.kind || extends_series) && self.has_subscribers(old.id)?)
             || (new.renewal.is_none() && self.tables.offices.has_any::<Renewal>(old.id.0)?)

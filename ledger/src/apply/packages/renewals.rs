@@ -7,23 +7,23 @@ use crate::apply::performances::seat_names;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::{SeatOrArea, Secret};
 use crate::error::FatalError;
-use crate::ids::{HallId, OrderId, PackageId, PerformanceId, RenewalId};
+use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::layout::Layout;
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::Order;
 use crate::packages::{
     MAX_RENEWALS, Package, PackageDate, PackageRefusal, RENEWALS_PER_STEP, Renewal, RenewalPhase,
-    RenewalStatus, Subscriber, Subscription,
+    RenewalStatus, SeatMap, Subscriber, Subscription,
 };
 use crate::tables;
-
-/// A hall and a version of its layout.
-type SeatMap = (HallId, u32);
 
 impl LedgerEntry<'_> {
     /// Takes the package's due step, if any, and saves the package.
     pub(super) fn advance_renewals(&mut self, package: &mut Package) -> Result<(), FatalError> {
-        if package.has_due_step(self.at.now_ms) {
+        if let Some(cursor) = package.keeping {
+            package.keeping = self.keep_added_dates(package, cursor)?;
+        }
+        if package.has_due_renewal_step(self.at.now_ms) {
             package.phase = match package.phase {
                 RenewalPhase::Preparing => self.prepare_renewals(package)?,
                 RenewalPhase::Open(first) => self.release_renewals(package.id, first)?,
@@ -82,7 +82,7 @@ impl LedgerEntry<'_> {
         package.imported_emails +=
             added.iter().filter(|renewal| !renewal.buyer.email.is_empty()).count() as u32;
         self.save_package(&package)?;
-        self.add_renewals(&dates, added)?;
+        self.add_renewals(&dates, &mut added)?;
         Ok(count)
     }
 
@@ -168,6 +168,7 @@ impl LedgerEntry<'_> {
             if !package.definition.performances.contains(&performance) {
                 continue;
             }
+            package.added.iter().try_for_each(|added| self.revive_added_date(added))?;
             for (_id, mut renewal) in self.tables.offices.all::<Renewal>(id)? {
                 if renewal.previous_order.is_some() {
                     self.erase_renewal(package.id, renewal.id)?;
@@ -248,48 +249,31 @@ impl LedgerEntry<'_> {
             renewals.push(renewal);
         }
         package.renewal_count += renewals.len() as u32;
-        self.add_renewals(&dates, renewals)
+        self.add_renewals(&dates, &mut renewals)
     }
 
-    /// Returns a new renewal of the subscription that starts with `first`, and the seat map of its seats. It has the
-    /// original seats, whatever was exchanged, except for those that were canceled at every performance.
+    /// Returns a new renewal of the subscription that starts with `first`, and the seat map of its seats.
     fn renewal_of(
         &mut self,
         package: PackageId,
         first: OrderId,
     ) -> Result<Option<(Renewal, SeatMap)>, FatalError> {
-        let Some(sale) = self.load_extension(first)?.package else { return Ok(None) };
-        let Some(latest) = self.latest_active_order(&sale)? else { return Ok(None) };
+        let Some(subscribed) = self.subscribed_seats(first)? else { return Ok(None) };
+        let latest = &subscribed.latest;
         // A subscriber whom a clerk entered without a name keeps no seats, like one who was erased.
         if !latest.buyer.is_identified()
-            || self.is_erasure_requested(&latest)?
+            || self.is_erasure_requested(latest)?
             || self.tables.offices.one::<Renewal>(package.0, first.0)?.is_some()
         {
             return Ok(None);
         }
-        let mut canceled: Vec<usize> = (0..latest.tickets.len()).collect();
-        for (_performance, id) in &sale.orders {
-            if !canceled.is_empty()
-                && let Some(order) = tables::read_order(&*self.tables.orders, *id)?
-            {
-                let active = self.active_tickets(&order)?;
-                canceled.retain(|index| !active.contains(index));
-            }
-        }
         let contact = self.load_extension(latest.id)?.contact;
-        let terms = &self.inventory_mut(latest.performance)?.offer.terms;
-        let tickets = latest.tickets.iter().enumerate().filter(|(index, _ticket)| !canceled.contains(index));
-        let seats = tickets.map(|(_index, ticket)| {
-            (
-                ticket.place.place,
-                terms.concessions.get(usize::from(ticket.place.concession)).cloned().unwrap_or_default(),
-            )
-        });
-        let subscriber = Subscriber::new(latest.buyer.clone(), seats.collect());
+        let (seats, seat_map) = subscribed.at(&self.inventory_mut(latest.performance)?.offer.terms);
+        let subscriber = Subscriber::new(latest.buyer.clone(), seats);
         let mut renewal = Renewal::new(package, RenewalId(first.0), subscriber, latest.secret);
         renewal.previous_order = Some(first);
         renewal.contact = contact;
-        Ok(Some((renewal, (terms.hall, terms.layout_version))))
+        Ok(Some((renewal, seat_map)))
     }
 
     /// Pairs the seats and areas that have the same names in two seat maps.

@@ -15,7 +15,7 @@ use crate::office::rows::OfficeRows;
 use crate::order::{Buyer, Order};
 use crate::packages::{
     MAX_SERIES_DATES, Package, PackageDate, PackageRefusal, PackageSale, PricedSet, Renewal, RenewalStatus,
-    Subscription,
+    SubscribedSeats, Subscription,
 };
 use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
@@ -32,7 +32,13 @@ pub(in crate::apply) struct CheckedPackage {
 impl CheckedPackage {
     pub(in crate::apply) fn sale(&self, orders: Vec<(PerformanceId, OrderId)>) -> PackageSale {
         let renewal = self.renewal.as_ref().map(|renewal| renewal.id);
-        PackageSale { package: self.package.id, is_series: self.package.is_series(), renewal, orders }
+        PackageSale {
+            package: self.package.id,
+            is_series: self.package.is_series(),
+            renewal,
+            orders,
+            added_to: None,
+        }
     }
 }
 
@@ -115,7 +121,11 @@ impl LedgerEntry<'_> {
             self.package_changes.orders.extend(replaced.map(|old| old.order));
             return Ok(());
         };
+        if let Some(first) = sale.added_to {
+            return self.update_added_order(&sale, first);
+        }
         let Some(first) = sale.first_order() else { return Ok(()) };
+        self.package_changes.subscriptions.insert((sale.package, first));
         let is_active = self.latest_active_order(&sale)?.is_some();
         let rows = &mut self.tables.offices;
         if is_active == rows.one::<Subscription>(sale.package.0, first.0)?.is_some() {
@@ -150,26 +160,11 @@ impl LedgerEntry<'_> {
         if self.is_subscription_ended(sale)? {
             return Ok(None);
         }
-        for (_performance, id) in sale.orders.iter().rev() {
-            if let Some(order) = tables::read_order(&*self.tables.orders, *id)?
-                && !self.active_tickets(&order)?.is_empty()
-            {
-                return Ok(Some(order));
-            }
-        }
-        Ok(None)
+        sale.latest_active_order(&*self.tables.orders)
     }
 
-    /// Returns the indices of the tickets that are valid, or whose latest replacement is.
-    pub(super) fn active_tickets(&self, order: &Order) -> Result<Vec<usize>, FatalError> {
-        let mut active = if order.was_booked() { order.valid_ticket_indices() } else { Vec::new() };
-        for later in order.successors() {
-            let Some(new) = tables::read_order(&*self.tables.orders, later.order)? else { continue };
-            for position in self.active_tickets(&new)? {
-                active.extend(later.tickets.get(position).copied().map(usize::from));
-            }
-        }
-        Ok(active)
+    pub(super) fn subscribed_seats(&self, first: OrderId) -> Result<Option<SubscribedSeats>, FatalError> {
+        SubscribedSeats::read(&*self.tables.orders, &self.load_extension(first)?)
     }
 
     fn is_subscription_ended(&self, sale: &PackageSale) -> Result<bool, FatalError> {

@@ -76,7 +76,9 @@ impl LedgerEntry<'_> {
 
         // All checks passed; no rejection past this point.
         let codes: Vec<_> = drafts.iter_mut().map(|draft| draft.printed_code.take()).collect();
-        let orders = self.draft_till_orders(&at, sale, drafts, &sets)?;
+        let renewing = sets.iter().find_map(|set| set.renewal.as_ref()).map(|renewal| renewal.buyer.clone());
+        let subscriber = renewing.or(self.subscriber_of_added_date(&reserved_sets)?);
+        let orders = self.draft_till_orders(&at, sale, drafts, &sets, subscriber.as_ref())?;
         self.record_ordered_sets(reserved_sets, &orders)?;
         let parts = divide_payment(&orders, &split, &request.tender, totals);
         if totals.card > 0 {
@@ -131,8 +133,8 @@ impl LedgerEntry<'_> {
         sale: &BasketSale,
         drafts: Vec<OrderDraft>,
         sets: &[CheckedPackage],
+        subscriber: Option<&Buyer>,
     ) -> Result<Vec<Order>, FatalError> {
-        let subscriber = sets.iter().find_map(|set| set.renewal.as_ref()).map(|renewal| &renewal.buyer);
         let known = subscriber.filter(|_subscriber| sale.buyer.email.is_empty()).unwrap_or(&sale.buyer);
         let named = subscriber.filter(|_subscriber| sale.buyer.name.is_empty()).unwrap_or(&sale.buyer);
         sets.iter().try_for_each(|set| self.take_kept_seats(set))?;
