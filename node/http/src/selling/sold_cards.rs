@@ -24,8 +24,8 @@ use crate::{App, Problem, kinds};
 /// The name of the PDF file.
 pub const CARDS_FILE_NAME: &str = "gift-cards.pdf";
 
-/// Returns the sold cards with their statuses. They show their original value, because the balance is the
-/// recipient's business. A code is like cash, so only the buyer gets it, and only while it can pay.
+/// Returns the sold cards with their statuses. A code is like cash, so only the buyer gets it, and only while it can pay.
+/// A card shows its balance with the code, which reveals that anyway, and otherwise its original value.
 #[must_use]
 pub fn describe_cards(
     app: &App,
@@ -50,6 +50,13 @@ pub fn describe_cards(
                 && let Some(code) = state.card.code_for_buyer()
             {
                 card.code = code.reveal();
+                if state.available != ticket.place.price {
+                    let original =
+                        std::mem::replace(&mut card.value, format_value(texts, &state.card, state.available));
+                    let today = texts.format_time(app.now_ms(), &details.zone, 0).text;
+                    card.terms
+                        .insert(0, texts.with2("card-sale-balance-at", "time", today, "value", original));
+                }
             }
             described.push((card, state.status));
         }
@@ -162,6 +169,16 @@ pub async fn cards_pdf_response(
     Ok(named_pdf_response(CARDS_FILE_NAME, pdf.ok_or_else(missing)?))
 }
 
+/// Formats an amount of a card, as visits if it is a pass.
+fn format_value(texts: Texts, card: &Card, amount: i64) -> String {
+    match card.pass {
+        Some(pass) => {
+            texts.count("cards-visits", amount.checked_div(pass.visit_value).unwrap_or(0).unsigned_abs())
+        }
+        None => texts.money(amount, card.currency),
+    }
+}
+
 fn describe_card(
     app: &App,
     texts: Texts,
@@ -184,12 +201,10 @@ fn describe_card(
         texts.with("card-sale-how-to-check", "link", texts.t("card-sale-link").into_owned()),
         texts.with2("card-sale-only-at", "venue", &venue.name, "address", format_street_address(venue)),
     ];
+    printed.value = format_value(texts, card, price);
     if let Some(pass) = card.pass {
-        printed.value =
-            texts.count("cards-visits", price.checked_div(pass.visit_value).unwrap_or(0).unsigned_abs());
         printed.terms.extend(pass_terms(texts, pass.per_performance, pass.covers_up_to.map(money)));
     } else {
-        printed.value = money(price);
         printed.terms.push(texts.t("card-sale-in-parts").into_owned());
     }
     printed.terms.push(match card.expires_at_ms {

@@ -33,7 +33,8 @@ impl CardRefundTexts<'_> {
 
     pub(super) fn describe(&self, refund: &CardRefund) -> String {
         if !refund.is_credit {
-            return describe_card_refund(self.texts, self.purchase, refund, self.currency);
+            let returned = describe_card_refund(self.texts, self.purchase, refund, self.currency);
+            return format!("{returned} {}", self.texts.t("cards-refund-lost"));
         }
         let code = self.cards.iter().find(|card| card.id == refund.card).and_then(Card::code_for_buyer);
         describe_credit(self.texts, &self.texts.money(refund.amount, self.currency), self.venue, code)

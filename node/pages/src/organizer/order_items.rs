@@ -22,6 +22,7 @@ use super::order_lines::OrderLinesView;
 use super::orders::{has_unpaid_invoice, order_badge};
 use super::refunds::can_refund;
 use super::view_models::Badge;
+use crate::selling::card_balance::CardView;
 use crate::selling::exchange::exchangeable_tickets;
 use crate::selling::exchange_review::ExchangeLink;
 use crate::selling::transfers::describe_recipient;
@@ -67,7 +68,7 @@ pub(super) struct TicketRow {
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     pub(super) whose: Option<String>,
     /// The gift card or pass that was sold as this ticket.
-    pub(super) card: Option<CardId>,
+    pub(super) card: Option<CardView>,
 }
 
 /// Returns whether a purchase has several items, and a valid one has not started.
@@ -203,16 +204,26 @@ fn ticket_rows(
     let rows = (0..=u8::MAX).zip(&order.tickets).zip(attendance).map(|((index, ticket), scans)| {
         let words = localizer.format_ticket_line(&hall, &performance.sale, &ticket.place);
         let status = view.ticket(usize::from(index), performance, &hall, Some(&door)).status;
-        TicketRow {
+        let app = &organizer.page_context.app;
+        let id = CardId::sold_as(order.id.ticket(index));
+        let state =
+            if has_cards { read_ledger(&app.replica, |ledger| ledger.card(id, app.now_ms()))? } else { None };
+        let card = state.as_ref().map(|state| CardView::new(&organizer.page_context, state));
+        let mut status = ticket_badge(localizer, status, scans.is_used());
+        if let Some(card) = card.as_ref().filter(|card| !card.is_active && status.key == "valid") {
+            status.name.clone_from(&card.status);
+            status.kind = "warn";
+        }
+        Ok::<_, Problem>(TicketRow {
             place: words.place,
             kind: words.kind,
-            card: has_cards.then(|| CardId::sold_as(order.id.ticket(index))),
+            card,
             price: localizer.format_money(ticket.place.price, order.currency),
-            status: ticket_badge(localizer, status, scans.is_used()),
+            status,
             whose: describe_recipient(localizer.texts(), ticket, Some(TicketRole::Of(OrderRole::Seller))),
-        }
+        })
     });
-    Ok(rows.collect())
+    rows.collect()
 }
 
 fn ticket_badge(localizer: &Localizer, status: &'static str, is_used: bool) -> Badge {

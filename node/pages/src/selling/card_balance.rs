@@ -86,6 +86,11 @@ impl CardView {
     }
 }
 
+/// Joins a form's two fields. The first may already have the PIN.
+pub(super) fn with_pin(code: &str, pin: &str) -> String {
+    if pin.trim().is_empty() { code.to_owned() } else { format!("{code}:{pin}") }
+}
+
 pub(crate) async fn show_balance_form(
     page_context: PageContext,
     Id(id): Id<VenueId>,
@@ -101,7 +106,7 @@ pub(crate) async fn show_balance(
     let mut page = empty_page(&page_context, id)?;
     let BalanceForm { code, pin } = &posted.form;
     let mut status = StatusCode::OK;
-    match card_balance(&page_context.context(), id, &format!("{code}:{pin}")) {
+    match card_balance(&page_context.context(), id, &with_pin(code, pin)) {
         Ok(state) => page.found = Some(CardView::new(&page_context, &state)),
         Err(problem) if problem.status().is_client_error() => {
             status = problem.status();

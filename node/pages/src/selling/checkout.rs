@@ -101,8 +101,8 @@ pub(crate) async fn show_checkout(
     let Some(hold) = basket.line(id).map(|line| &line.hold) else {
         return Ok(redirect_to(&checkout_path(&basket.ids())));
     };
-    let mut form = CheckoutForm::default();
-    form.cards = remembered_cards(&headers, &basket).unwrap_or_default().to_owned();
+    let cards = remembered_cards(&headers, &basket).unwrap_or_default().to_owned();
+    let mut form = CheckoutForm { cards, ..CheckoutForm::default() };
     if hold.is_reservation()
         && let Some(order) = read_ledger(&page_context.app.replica, |ledger| ledger.phone_order(id))?
     {
@@ -168,9 +168,10 @@ async fn show_rejection(
 pub(crate) async fn change_hold(
     page_context: PageContext,
     Id(id): Id<HoldId>,
-    posted: PostedForm<CheckoutForm>,
+    mut posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
     let basket = open_basket!(&page_context, Basket::load(&page_context, id, &posted.form.holds())?);
+    posted.form.detect_card(&page_context, id)?;
     save_choices(&page_context, &basket, &posted.form).await
 }
 
@@ -193,8 +194,9 @@ pub(crate) async fn place_order(
     Id(id): Id<HoldId>,
     headers: HeaderMap,
     storefront: StorefrontUrl,
-    posted: PostedForm<CheckoutForm>,
+    mut posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
+    posted.form.detect_card(&page_context, id)?;
     let form = &posted.form;
     let shown = Some(form.holds()).filter(|holds| !holds.is_empty()).unwrap_or_else(|| vec![id]);
     let lookup = Basket::load(&page_context, id, &shown);
@@ -293,9 +295,10 @@ async fn book(
 pub(crate) async fn extend_hold(
     page_context: PageContext,
     Id(id): Id<HoldId>,
-    posted: PostedForm<CheckoutForm>,
+    mut posted: PostedForm<CheckoutForm>,
 ) -> Result<Response, Problem> {
     let basket = open_basket!(&page_context, Basket::load(&page_context, id, &posted.form.holds())?);
+    posted.form.detect_card(&page_context, id)?;
     let context = page_context.context();
     // The form's plain idempotency key belongs to the order.
     let key = posted.content_idempotency_key();

@@ -2,22 +2,27 @@
 //! A cookie restores them after a reload, a change of the basket or a declined payment.
 
 use axum::http::{HeaderMap, HeaderValue};
-use marquee_http::Problem;
 use marquee_http::selling::card_text::card_label;
 use marquee_http::web::cookies;
+use marquee_http::{Problem, kinds};
 use marquee_ledger::cards::{CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
+use marquee_ledger::ids::CardId;
 use marquee_ledger::{Hold, HoldId, VenueId, levels};
 use marquee_services::office::read_ledger;
-use marquee_services::selling::gift_cards::{card_balance, quote_cards};
+use marquee_services::selling::gift_cards::{card_balance, own_cards, quote_cards};
 use marquee_texts::Texts;
 
 use super::basket::{Basket, format_holds, parse_holds};
+use super::card_balance::{CardView, with_pin};
 use super::checkout_form::CheckoutForm;
 use super::checkout_lines::hold_lines;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::PageContext;
 
 const COOKIE_SECONDS: u64 = 3_600;
+/// The form's fields that add a card as it is: the button of an own card, and a card that was typed as a promo code.
+const OWN_CARD_FIELD: &str = "own_card";
+const PROMO_CARD_FIELD: &str = "promo_card";
 
 #[derive(Default)]
 pub(super) struct CardsView {
@@ -25,6 +30,10 @@ pub(super) struct CardsView {
     /// The value of the form field `cards`.
     pub(super) applied: String,
     pub(super) rows: Vec<CardRow>,
+    /// The account's cards that could be added, each with the value of its button.
+    pub(super) own: Vec<(String, CardView)>,
+    /// The tickets that passes pay for, by the index of their hold and their own.
+    pub(super) visits: Vec<(usize, usize)>,
     /// The amount left to pay, in minor units.
     pub(super) rest: i64,
     pub(super) rest_words: String,
@@ -36,6 +45,7 @@ pub(super) struct CardsView {
 }
 
 pub(super) struct CardRow {
+    id: CardId,
     pub(super) label: String,
     pub(super) amount: String,
     pub(super) left: String,
@@ -85,7 +95,35 @@ impl CheckoutForm {
     /// Returns whether the buyer has typed a card without having seen what it pays, or why it does not.
     pub(super) fn has_unapplied_card(&self) -> bool {
         let code = self.field("card_code");
-        !code.is_empty() && (code != self.field("rejected_card") || !self.field("card_pin").is_empty())
+        !self.field(PROMO_CARD_FIELD).is_empty()
+            || (!code.is_empty()
+                && (code != self.field("rejected_card") || !self.field("card_pin").is_empty()))
+    }
+
+    /// Treats the entered promo code as a card if it is one.
+    ///
+    /// The lookup has the usual limits on wrong cards, which a short code without a PIN never reaches. It must not depend
+    /// on whether the promo code is valid, or those limits would reveal that.
+    pub(super) fn detect_card(&mut self, page_context: &PageContext, hold: HoldId) -> Result<(), Problem> {
+        let entered = self.field("code").to_owned();
+        let venue = page_context
+            .app
+            .replica
+            .catalog_cache()
+            .read()
+            .venue_by_number(hold.partition())
+            .map(|venue| venue.id);
+        let Some(venue) = venue.filter(|_venue| !entered.is_empty()) else { return Ok(()) };
+        let is_card = has_cards(page_context, venue)?
+            && match card_balance(&page_context.context(), venue, &entered) {
+                Ok(_state) => true,
+                Err(problem) => problem.code() == kinds::GIFT_CARD_BLOCKED.code,
+            };
+        if is_card {
+            self.fields.remove("code");
+            self.fields.insert(PROMO_CARD_FIELD.to_owned(), entered);
+        }
+        Ok(())
     }
 }
 
@@ -110,13 +148,37 @@ impl CardsView {
         {
             entered.remove(index);
         }
+        let added = [form.field(OWN_CARD_FIELD), form.field(PROMO_CARD_FIELD)];
+        entered.extend(added.into_iter().filter(|card| !card.is_empty()).map(str::to_owned));
         if !form.field("card_code").is_empty() {
-            entered.push(format!("{}:{}", form.field("card_code"), form.field("card_pin")));
+            entered.push(with_pin(form.field("card_code"), form.field("card_pin")));
         }
         if view.is_offered && !entered.is_empty() {
             view.apply(page_context, basket, entered, priced)?;
         }
         Ok(view)
+    }
+
+    /// Offers the signed-in account's cards that can pay for this basket, while something is left to pay.
+    pub(super) async fn offer_own(
+        &mut self,
+        page_context: &PageContext,
+        basket: &Basket,
+    ) -> Result<(), Problem> {
+        if !self.is_offered || self.rest == 0 {
+            return Ok(());
+        }
+        let context = page_context.context();
+        let currency = basket.first().details.performance.sale.currency;
+        for (reference, state) in own_cards(&context, basket.id.partition()).await? {
+            let mut holds = basket.priced_holds(page_context)?;
+            if self.rows.iter().all(|row| row.id != state.card.id)
+                && quote_cards(&context, std::slice::from_ref(&reference), &mut holds, currency).is_ok()
+            {
+                self.own.push((reference, CardView::new(page_context, &state)));
+            }
+        }
+        Ok(())
     }
 
     fn apply(
@@ -144,6 +206,12 @@ impl CardsView {
                     cards.push(state);
                     *priced = holds;
                     self.rest = split.rest;
+                    self.visits.clear();
+                    for part in &split.parts {
+                        self.visits.extend(
+                            part.tickets.iter().map(|ticket| (usize::from(part.item), usize::from(*ticket))),
+                        );
+                    }
                     self.rows = cards.iter().map(|state| CardRow::new(texts, state, &split)).collect();
                 }
                 Err(problem) if problem.status().is_client_error() => {
@@ -182,6 +250,7 @@ impl CardRow {
             None => texts.money(state.available - amount, card.currency),
         };
         Self {
+            id: card.id,
             label: if card.pass.is_some() && visits == 0 {
                 texts.with("cards-pass", "suffix", card.suffix())
             } else {

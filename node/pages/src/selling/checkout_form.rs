@@ -31,7 +31,7 @@ pub(crate) struct CheckoutForm {
     pub(super) marketing_consent: String,
     /// The fields that depend on the sales rules, such as `type.0`, `add_on.KEY` and `answer.KEY`.
     #[serde(flatten)]
-    fields: BTreeMap<String, String>,
+    pub(super) fields: BTreeMap<String, String>,
 }
 
 /// An option of a select box or of a group of radio buttons.

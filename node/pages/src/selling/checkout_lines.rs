@@ -74,18 +74,36 @@ pub(super) fn hold_lines(hold: &Hold) -> &[OrderLine] {
     hold.pricing.as_ref().map_or(&[], |pricing| &pricing.lines)
 }
 
+/// Returns the [price](TicketRow::price) of the ticket at `index`.
+fn price_before_discount(hold: &Hold, index: usize) -> i64 {
+    let own = hold_lines(hold).iter().find(|line| line.kind == LineKind::Ticket(index as u8));
+    hold.places[index].price + own.map_or(0, |line| line.discount)
+}
+
 impl LineView {
+    /// `priced` has the basket's holds at the prices that passes give their `visits`.
     pub(super) fn list(
         page_context: &PageContext,
         basket: &Basket,
         form: &CheckoutForm,
         feedback: &Feedback,
+        priced: &[Hold],
+        visits: &[(usize, usize)],
     ) -> Result<Vec<Self>, Problem> {
+        let texts = page_context.texts();
         let mut views = Vec::new();
-        for line in &basket.lines {
+        for (position, line) in basket.lines.iter().enumerate() {
             let set = basket.set_of(line);
             if !line.has_fixed_price() {
-                views.push(Self::with_choices(page_context, line, form, feedback)?);
+                let mut view = Self::with_choices(page_context, line, form, feedback)?;
+                for (index, row) in view.tickets.iter_mut().enumerate() {
+                    if visits.contains(&(position, index)) {
+                        let price = price_before_discount(&priced[position], index);
+                        row.price = texts.money(price, line.details.performance.sale.currency);
+                        row.kind = format!("{} · {}", row.kind, texts.t("cards-visit"));
+                    }
+                }
+                views.push(view);
             } else if set[0].id == line.id {
                 views.push(Self::with_fixed_price(page_context, line, &set)?);
             }
@@ -188,10 +206,8 @@ impl LineView {
             if types.len() < 2 {
                 types.clear();
             }
-            let is_own = |line: &&OrderLine| line.kind == LineKind::Ticket(index as u8);
-            let discount = hold_lines(hold).iter().find(is_own).map_or(0, |line| line.discount);
             let item = format_line_item(texts, &hall, sale, seat);
-            let price = texts.money(seat.price + discount, sale.currency);
+            let price = texts.money(price_before_discount(hold, index), sale.currency);
             // An area's price category often has the area's name.
             let kind =
                 item.kind.strip_suffix(format!(", {}", item.place).as_str()).unwrap_or(&item.kind).to_owned();

@@ -222,7 +222,9 @@ async fn build_page(
     let extension_ms = extension_ms(basket, deadline_ms);
     let mut priced = basket.priced_holds(page_context)?;
     let expected_total: i64 = priced.iter().map(Hold::total).sum();
-    let cards = CardsView::new(page_context, basket, form, &mut priced)?;
+    let mut cards = CardsView::new(page_context, basket, form, &mut priced)?;
+    Box::pin(cards.offer_own(page_context, basket)).await?;
+    let lines = LineView::list(page_context, basket, form, &feedback, &priced, &cards.visits)?;
     let order_lines: Vec<_> = priced.iter().flat_map(hold_lines).cloned().collect();
     let total: i64 = priced.iter().map(Hold::total).sum();
     let amount_due = cards.rest;
@@ -257,7 +259,7 @@ async fn build_page(
         exchange: ExchangeReview::new(page_context, hold, false)?,
         is_phone_order: hold.is_reservation(),
         can_change: can_change(page_context, hold),
-        lines: LineView::list(page_context, basket, form, &feedback)?,
+        lines,
         donation: DonationView::new(page_context, basket, form, &feedback),
         code: CodeView::new(page_context, basket, form, &feedback),
         lost: lost.map(|(_id, lost)| LostLine::new(page_context, lost)).collect(),

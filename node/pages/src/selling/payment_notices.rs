@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use marquee_http::Problem;
 use marquee_http::selling::card_text::describe_credit;
 use marquee_http::selling::purchase_details::PurchaseItem;
-use marquee_ledger::cards::CardOrigin;
+use marquee_ledger::cards::{CardCode, CardOrigin};
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::debts::DebtKind;
 use marquee_ledger::order::{GatewayRefundState, OrderStatus, PaymentStatus, Refund, RefundStatus};
@@ -26,6 +26,8 @@ pub(super) struct PaymentNotice {
     pub(super) title: Cow<'static, str>,
     pub(super) words: String,
     pub(super) link: Option<NextStepLink>,
+    /// The code of credit, to be scanned at a till.
+    pub(super) card_code: Option<String>,
 }
 
 pub(super) struct NextStepLink {
@@ -55,7 +57,13 @@ pub(super) fn build_payment_notice(
         None => step(selection_path(&item.performance), "basket-change"),
     };
     let new_notice = |kind, title, words: &str, link| {
-        Some(PaymentNotice { kind, title: texts.t(title), words: texts.t(words).into_owned(), link })
+        Some(PaymentNotice {
+            kind,
+            title: texts.t(title),
+            words: texts.t(words).into_owned(),
+            link,
+            card_code: None,
+        })
     };
     match (&order.status, &order.payment) {
         _ if order.awaits_transfer() => None,
@@ -86,6 +94,7 @@ pub(super) fn build_payment_notice(
                 title: texts.t("payment-declined"),
                 words: texts.with("payment-declined-words", "said", translate_reason(texts, words)),
                 link: Some(link),
+                card_code: None,
             })
         }
         (OrderStatus::Unfulfilled, _) if order.replacement().is_some() => {
@@ -141,6 +150,7 @@ pub(super) fn build_balance_notices(
         title: texts.t(title),
         words: texts.with(words, "amount", texts.money(amount, currency)),
         link: None,
+        card_code: None,
     })
     .collect()
 }
@@ -172,6 +182,7 @@ pub(super) fn build_credit_notices(
             notices.push(PaymentNotice {
                 kind: "good",
                 title: texts.t("cards-origin-credit"),
+                card_code: code.as_ref().map(CardCode::reveal),
                 words: describe_credit(texts, &texts.money(card.balance, card.currency), venue, code),
                 link: None,
             });
@@ -191,6 +202,7 @@ pub(super) fn build_extras_notice(texts: Texts, inherited: &[OrderLine]) -> Opti
         title: texts.t("booking-inherited-extras"),
         words: inherited.iter().map(label).collect::<Vec<_>>().join("; "),
         link: None,
+        card_code: None,
     })
 }
 

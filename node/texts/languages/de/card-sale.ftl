@@ -26,6 +26,8 @@ card-sale-valid-for = { $count ->
 }
 card-sale-how-to-pay = Um Tickets zu bezahlen, zeigen Sie diesen Code an der Kasse oder geben Sie ihn online ein: { $url }
 card-sale-how-to-check = Das Guthaben fragen Sie dort unter „{ $link }“ ab.
+card-sale-how-to-use = Zeigen Sie diesen Code an der Kasse, oder [wählen Sie Tickets] und geben Sie ihn beim Bezahlen ein.
+card-sale-balance-at = Guthaben am { $time }. Ursprünglicher Wert: { $value }.
 card-sale-only-at = Nur gültig bei { $venue }, { $address }.
 card-sale-refund-terms = Um einen unbenutzten Gutschein oder eine unbenutzte Mehrfachkarte zurückzugeben, wenden Sie sich an den Verkäufer.
 card-sale-download = PDF herunterladen
@@ -56,7 +58,7 @@ card-sale-visit-value = Preis je Besuch
 card-sale-visit-value-hint = Die Mehrfachkarte kostet diesen Betrag mal die Anzahl der Besuche.
 card-sale-per-performance = Höchstzahl der Tickets je Vorstellung
 card-sale-covers = Gilt für Tickets bis
-card-sale-covers-hint = Über diesem Preis wird die Differenz fällig. Leer lassen, damit die Karte für jedes Ticket gilt.
+card-sale-covers-hint = Über diesem Preis einschließlich Steuer ist die Differenz zu zahlen. Leer lassen, damit die Karte für jedes Ticket gilt.
 card-sale-delete = Dieses Angebot löschen
 card-sale-delete-hint = Das geht nur bis zur ersten Bestellung. Nehmen Sie es danach aus dem Verkauf; verkaufte Karten bleiben gültig.
 card-sale-refund-words = Nur unbenutzte Karten lassen sich erstatten. Ihre Codes werden ungültig.

@@ -26,6 +26,8 @@ card-sale-valid-for = { $count ->
 }
 card-sale-how-to-pay = To pay for tickets, show this code at the box office, or enter it at checkout: { $url }
 card-sale-how-to-check = To check the balance, choose “{ $link }” there.
+card-sale-how-to-use = Show this code at the box office, or [choose tickets] and enter it at checkout.
+card-sale-balance-at = Balance as of { $time }. Original value: { $value }.
 card-sale-only-at = Valid only at { $venue }, { $address }.
 card-sale-refund-terms = To return an unused gift card or pass, contact the seller.
 card-sale-download = Download the PDF
@@ -56,7 +58,7 @@ card-sale-visit-value = Price per visit
 card-sale-visit-value-hint = The pass costs this amount times the number of visits.
 card-sale-per-performance = Most tickets per performance
 card-sale-covers = Covers tickets up to
-card-sale-covers-hint = Above this price, the holder pays the difference. Leave empty to cover any ticket.
+card-sale-covers-hint = Above this price, including tax, the holder pays the difference. Leave empty to cover any ticket.
 card-sale-delete = Delete this offer
 card-sale-delete-hint = This is possible only until the first order. After that, take it off sale; sold cards stay valid.
 card-sale-refund-words = Only unspent cards can be refunded. Their codes stop working.

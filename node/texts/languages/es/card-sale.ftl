@@ -26,6 +26,8 @@ card-sale-valid-for = { $count ->
 }
 card-sale-how-to-pay = Para pagar entradas, muestre este código en taquilla o introdúzcalo al comprar en línea: { $url }
 card-sale-how-to-check = Para consultar el saldo, elija allí «{ $link }».
+card-sale-how-to-use = Muestre este código en taquilla, o [elija entradas] e introdúzcalo al pagar.
+card-sale-balance-at = Saldo a { $time }. Valor original: { $value }.
 card-sale-only-at = Solo para { $venue }, { $address }.
 card-sale-refund-terms = Para devolver una tarjeta regalo o un bono sin usar, contacte con el vendedor.
 card-sale-download = Descargar el PDF
@@ -56,7 +58,7 @@ card-sale-visit-value = Precio por visita
 card-sale-visit-value-hint = El bono cuesta este importe por el número de visitas.
 card-sale-per-performance = Máximo de entradas por función
 card-sale-covers = Cubre entradas de hasta
-card-sale-covers-hint = Por encima de este precio se paga la diferencia. Déjelo vacío para cubrir cualquier entrada.
+card-sale-covers-hint = Por encima de este precio, impuestos incluidos, se paga la diferencia. Déjelo vacío para cubrir cualquier entrada.
 card-sale-delete = Eliminar esta oferta
 card-sale-delete-hint = Solo es posible antes del primer pedido. Después, retírela de la venta; las tarjetas vendidas siguen siendo válidas.
 card-sale-refund-words = Solo se reembolsan tarjetas sin usar. Sus códigos dejan de funcionar.

@@ -9,13 +9,16 @@ use marquee_ledger::cards::CardStatus;
 use marquee_print::gift_card::PrintableCard;
 use marquee_services::selling::permissions::CallerCredentials;
 
+use crate::selling::card_balance::CardView;
 use crate::web::visit::PageContext;
 
 /// The data of `booking_cards.html`.
 #[derive(Default)]
 pub(super) struct BookingCards {
-    /// Each card, with the reason why it does not pay or has no code here, if any.
-    pub(super) items: Vec<(PrintableCard, Option<String>)>,
+    /// Each card, with the reason why it does not pay or has no code here, if any, and with its terms.
+    pub(super) items: Vec<(PrintableCard, Option<String>, Vec<String>)>,
+    /// The path of the venue's program.
+    pub(super) program: String,
     pub(super) has_pdf: bool,
 }
 
@@ -33,14 +36,19 @@ impl BookingCards {
         let mut sales = query.read(&app.replica, &app.replica.snapshot()?)?;
         sales.retain(|sale| sale.order.id == order.id);
         let mut cards = Self::default();
-        for (card, status) in describe_cards(app, &sales, caller, texts) {
-            let note = if matches!(status, CardStatus::Active | CardStatus::Empty) {
-                card.code.is_empty().then(|| texts.t("card-sale-code-withheld").into_owned())
+        if let Some(details) = app.selling.performance_details_or_draft(order.performance) {
+            cards.program = format!("/venues/{}", details.venue.id);
+        }
+        let states = sales.iter().flat_map(|sale| &sale.cards);
+        for ((card, status), state) in describe_cards(app, &sales, caller, texts).into_iter().zip(states) {
+            let view = CardView::new(page_context, state);
+            let note = if card.code.is_empty() && matches!(status, CardStatus::Active | CardStatus::Empty) {
+                Some(texts.t("card-sale-code-withheld").into_owned())
             } else {
-                Some(texts.word("cards-status", status.name()))
+                (!view.is_active).then_some(view.status)
             };
             cards.has_pdf |= !card.code.is_empty();
-            cards.items.push((card, note));
+            cards.items.push((card, note, view.terms));
         }
         Ok(cards)
     }

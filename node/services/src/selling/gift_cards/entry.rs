@@ -13,6 +13,7 @@ use marquee_ledger::promo_codes::code_key;
 use marquee_ledger::{Currency, Hold, VenueId};
 use marquee_payments::minimum_charge_of;
 
+use super::own_cards::find_own_card;
 use super::parse_code;
 use crate::office::read_ledger;
 use crate::selling::baskets::basket_problem;
@@ -89,6 +90,9 @@ fn try_card(
     venue: u32,
     entered: &str,
 ) -> Result<(CardCredential, Result<CardState, CardRefusal>), Problem> {
+    if let Some(reference) = entered.strip_prefix(':') {
+        return find_own_card(context, venue, reference).map(|(credential, state)| (credential, Ok(state)));
+    }
     let (code, pin) = entered.split_once(':').unwrap_or((entered, ""));
     let code = parse_code(code)?;
     let has_pin = !pin.trim().is_empty();

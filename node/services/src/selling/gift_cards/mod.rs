@@ -6,6 +6,7 @@ mod clerks;
 mod entry;
 mod import;
 mod management;
+mod own_cards;
 
 use marquee_cluster::queries::cards::{CardSelection, CardsPage, CardsQuery};
 use marquee_cluster::replica::{Failure, Replica};
@@ -19,6 +20,7 @@ pub use self::entry::{card_balance, quote_cards};
 pub use self::import::CardImport;
 pub(crate) use self::management::refund_to_credit;
 pub use self::management::{CardChange, VenueCards, change_card, load_card, with_visits};
+pub use self::own_cards::own_cards;
 use crate::{Problem, kinds};
 
 /// Parses a typed or scanned code.
