@@ -2,30 +2,41 @@
 
 use std::collections::BTreeMap;
 
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_ledger::Currency;
 use marquee_ledger::cards::{CardCode, CardTerms, ImportedCard, MAX_VISITS, PassTerms};
 use marquee_search::fold::fold;
 
-use crate::amount::parse_minor_units;
+use crate::amount::{format_decimal, parse_minor_units};
 use crate::csv_table::header::split_currency;
-use crate::datetime::{self, ConventionDetector, DateTimeConventions};
+use crate::datetime::{self, ConventionDetector, DayMonthOrder};
 use crate::forms::amount::{currency_from_word, normalize_currency_code};
 use crate::numbers::parse_integer;
-use crate::order_file::OrderFile;
 use crate::order_file::columns::{SheetField, fields};
+use crate::order_file::mapping::{
+    Decision, IMPORT, LEAVE_OUT, NO_CHOICES, Omission, ValueList, labeled, require,
+};
+use crate::order_file::preview::without_zero_decimals;
 use crate::order_file::table::{Row, Table};
+use crate::order_file::values::is_ambiguous_date;
+use crate::order_file::{ImportValueKind, OrderFile, ReadOptions};
 
 const VALID_STATUSES: &str = ",active,valid,enabled,open,aktiv,gultig,offen,activa,activo,valida,valido";
 const VOID_STATUSES: &str = "blocked,disabled,inactive,canceled,cancelled,void,expired,redeemed,used,gesperrt,storniert,\
     abgelaufen,eingelost,bloqueada,cancelada,caducada,canjeada";
+const DATE_ORDERS: [DayMonthOrder; 2] = [DayMonthOrder::DayFirst, DayMonthOrder::MonthFirst];
+const DATE_ORDER_TARGETS: [&str; 2] = ["day_first", "month_first"];
 
 fields! {
+    pub,
     Code "code" "code giftcardcode cardcode vouchercode cardnumber barcode secret gutscheincode gutscheinnummer \
         kartennummer codigo",
     Pin "pin" "pin pincode",
     Balance "balance" "balance currentbalance remainingbalance currentvalue restwert restguthaben guthaben aktuellerwert \
         saldo value amount wert betrag importe",
+    // An empty balance can also mean a spent card, so only the seller may choose this column.
+    InitialBalance "initial_balance" "",
     Currency "currency" "currency wahrung moneda",
     Expires "expires" "expires expiresat expireson expiry expirydate expiration expirationdate validuntil gultigbis \
         ablaufdatum caducidad validahasta",
@@ -43,11 +54,24 @@ impl SheetField for Field {
     const HEADER_FIELDS_MIN: usize = 2;
     const SHEET_MARKERS: &'static [Self] = &[Self::Code];
     const NOT_IN_TOTALS: &'static [Self] = &[Self::Code];
+    const NAMED_IN_VALUES: &'static [Self] = &[Self::Balance, Self::Visits];
 }
 
 type CellError = (Field, String);
 
-/// Returns the valid cards, and the file's columns, notes and report. `zone` and `country` are the venue's.
+/// The content of a file of cards.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct CardFile {
+    /// The rows without errors. A card that is used up or void has the amount 0.
+    pub cards: Vec<ImportedCard>,
+    /// The line number of each card.
+    pub lines: Vec<usize>,
+    /// The columns, values, notes and errors. Cards with the amount 0 count as skipped.
+    pub file: OrderFile,
+}
+
+/// Like [`read_with_options`], with only the columns chosen. Returns only the cards that have a balance.
 ///
 /// # Errors
 /// Returns a message if the file is unreadable or too large, or lacks a column that `columns` names.
@@ -58,104 +82,218 @@ pub fn read(
     zone: &TimeZone,
     country: &str,
 ) -> Result<(Vec<ImportedCard>, OrderFile), String> {
-    let table = Table::<Field>::open(bytes, None, columns)?;
-    let mut file = OrderFile::new(&table);
-    let mut cards = Vec::new();
+    let options = ReadOptions { columns: columns.clone(), ..ReadOptions::default() };
+    let CardFile { mut cards, file, .. } = read_with_options(bytes, &options, currency, zone, country)?;
+    cards.retain(|card| card.terms.amount > 0);
+    Ok((cards, file))
+}
+
+/// Reads a file, which may be compressed with gzip. `zone` and `country` are the venue's.
+///
+/// # Errors
+/// Returns a message if the file is unreadable or too large, or lacks a column that the options name.
+pub fn read_with_options(
+    bytes: &[u8],
+    options: &ReadOptions,
+    currency: Currency,
+    zone: &TimeZone,
+    country: &str,
+) -> Result<CardFile, String> {
+    let table = Table::<Field>::open(bytes, options.encoding, &options.columns)?;
+    let mut file = OrderFile::new(&table, options);
+    file.lists_all_undecided = !options.is_interactive;
+    file.inspect(&table, FIELD_NAMES, &[Field::Code, Field::Pin]);
+    let (mut cards, mut lines) = (Vec::new(), Vec::new());
     let has = |field| table.columns.has(field);
     if !has(Field::Code) || !(has(Field::Balance) || has(Field::Visits)) {
         let detail = "choose the columns with the code, and with the balance or the visits left";
         file.report.add_error(table.header_line, "", detail.to_owned());
-        return Ok((cards, file));
+        return Ok(CardFile { cards, lines, file });
     }
-    let mut detector = ConventionDetector::default();
+    let mut dates = ConventionDetector::default();
     let mut occurrences = BTreeMap::<String, usize>::new();
     for row in table.rows() {
-        detector.add_sample(row.get(Field::Expires));
+        dates.add_sample(row.get(Field::Expires));
         if let Ok(code) = parse_code(&row) {
             *occurrences.entry(code.reveal()).or_default() += 1;
         }
     }
-    let reader = CardReader { currency, zone, conventions: detector.conventions(country), occurrences };
-    let mut without_pin = Vec::new();
+    let list = ValueList::new(options);
+    let mut reader =
+        CardReader { currency, zone, country, dates, occurrences, list, file, without_pin: Vec::new() };
     for row in table.rows() {
         match reader.card(&row) {
-            Ok(Some(card)) => {
-                if row.get(Field::Pin).is_empty() && parse_code(&row).is_ok_and(|code| code.is_short()) {
-                    without_pin.push(row.line);
-                }
+            Ok(card) => {
+                reader.file.report.tickets.skipped += usize::from(card.terms.amount == 0);
                 cards.push(card);
+                lines.push(row.line);
             }
-            Ok(None) => file.report.tickets.skipped += 1,
-            Err((field, detail)) => file.report.add_error(row.line, field.name(), detail),
+            Err(omission) => reader.file.count_omission(row.line, omission),
         }
     }
+    let CardReader { list, mut file, without_pin, .. } = reader;
+    list.finish(&mut file, table.header_line);
     if let Some(line) = without_pin.first() {
         let detail =
             format!("short codes without a PIN work only at a till ({} affected)", without_pin.len());
         file.add_note(*line, Field::Pin.name(), detail);
     }
-    Ok((cards, file))
+    Ok(CardFile { cards, lines, file })
 }
 
-struct CardReader<'z> {
+struct CardReader<'a> {
     currency: Currency,
-    zone: &'z TimeZone,
-    conventions: DateTimeConventions,
+    zone: &'a TimeZone,
+    country: &'a str,
+    dates: ConventionDetector,
     /// The number of rows for each code.
     occurrences: BTreeMap<String, usize>,
+    list: ValueList<'a>,
+    file: OrderFile,
+    /// The lines of short codes without a PIN.
+    without_pin: Vec<usize>,
 }
 
 impl CardReader<'_> {
-    /// Returns `None` for a card that is used up or no longer valid.
-    fn card(&self, row: &Row<'_, Field>) -> Result<Option<ImportedCard>, CellError> {
-        if row.is_too_long() {
-            return Err((
-                Field::Balance,
-                "the row has more cells than the header: quote amounts with a comma".to_owned(),
-            ));
+    fn card(&mut self, row: &Row<'_, Field>) -> Result<ImportedCard, Omission<Field>> {
+        row.check_length(Field::Balance)?;
+        let code = parse_code(row).and_then(|code| match self.occurrences.get(&code.reveal()) {
+            Some(1) => Ok(code),
+            _several => Err((Field::Code, "another row has the same code".to_owned())),
+        });
+        // A void row can empty the card of an earlier import.
+        let void = CardTerms::new(self.currency, 0);
+        let status = if row.flag(Field::Blocked)? { Ok(None) } else { self.status(row) };
+        if status == Ok(None) {
+            return code
+                .ok()
+                .map(|code| ImportedCard::new(code.credential(""), void))
+                .ok_or(Omission::LeftOut);
         }
-        let status = fold(row.get(Field::Status));
-        if row.flag(Field::Blocked)? || VOID_STATUSES.split(',').any(|word| word == status) {
-            return Ok(None);
-        }
-        if !VALID_STATUSES.split(',').any(|word| word == status) {
-            return Err(row.error(Field::Status, "is not a known status: write active or blocked"));
-        }
-        let code = parse_code(row)?;
-        if self.occurrences.get(&code.reveal()) != Some(&1) {
-            return Err((Field::Code, "another row has the same code".to_owned()));
-        }
-        let mut terms = self.terms(row)?;
-        if terms.amount == 0 {
-            return Ok(None);
+        // Reading on lists the row's other values, so that the seller can decide them together.
+        let terms = self.terms(row);
+        let is_used_up = terms.as_ref().is_ok_and(|terms| terms.amount == 0);
+        let expiry = if is_used_up { Ok(None) } else { self.expiry(row) };
+        require(status)?;
+        let code = code?;
+        let mut terms = terms?;
+        if is_used_up {
+            return Ok(ImportedCard::new(code.credential(""), void));
         }
         if !terms.is_valid() {
             let detail = format!("a value is out of range, or a pass has more than {MAX_VISITS} visits");
-            return Err((Field::Balance, detail));
+            return Err(Omission::Invalid(Field::Balance, detail));
         }
-        terms.expires_at_ms =
-            self.expiry_ms(row.get(Field::Expires)).map_err(|detail| (Field::Expires, detail))?;
-        Ok(Some(ImportedCard::new(code.credential(row.code(Field::Pin)?), terms)))
+        let expiry = expiry?;
+        terms.expires_at_ms = expiry.map(|(_last_day, end_ms)| end_ms);
+        let pin = self.pin(row)?;
+        if pin.is_empty() && code.is_short() {
+            self.without_pin.push(row.line);
+        }
+        if self.file.needs_sample() {
+            let money =
+                |amount: i64| format!("{} {}", format_decimal(amount, terms.currency), terms.currency);
+            let mut cells = vec![
+                (Field::Code, row.code(Field::Code)?.to_owned()),
+                (Field::Pin, pin.to_owned()),
+                (Field::Balance, money(terms.amount)),
+            ];
+            cells.extend(expiry.map(|(last_day, _end_ms)| (Field::Expires, last_day.to_string())));
+            cells.extend(
+                terms.pass.map(|pass| (Field::Visits, (terms.amount / pass.visit_value).to_string())),
+            );
+            cells.extend(terms.pass.map(|pass| (Field::VisitValue, money(pass.visit_value))));
+            self.file.add_sample(row.line, cells);
+        }
+        Ok(ImportedCard::new(code.credential(pin), terms))
     }
 
-    fn terms(&self, row: &Row<'_, Field>) -> Result<CardTerms, CellError> {
-        let balance = self.amount(row, Field::Balance)?;
+    fn status(&mut self, row: &Row<'_, Field>) -> Decision<usize, Field> {
+        if !row.has(Field::Status) {
+            return Ok(Some(0));
+        }
+        let status = fold(row.get(Field::Status));
+        let preselected = if VOID_STATUSES.split(',').any(|word| word == status) {
+            Ok(None)
+        } else if VALID_STATUSES.split(',').any(|word| word == status) {
+            Ok(Some(0))
+        } else {
+            Err(row.error(
+                Field::Status,
+                "is not a known status: choose to import such rows or to leave them out",
+            ))
+        };
+        self.list.choose(
+            ImportValueKind::Status,
+            Field::Status,
+            &row.value(&[Field::Status]),
+            &[IMPORT],
+            preselected,
+        )
+    }
+
+    fn pin<'r>(&mut self, row: &'r Row<'_, Field>) -> Result<&'r str, CellError> {
+        let pin = row.code(Field::Pin)?;
+        let printed = if pin.contains(char::is_alphanumeric) { without_zero_decimals(pin) } else { "" };
+        let is_interactive = self.list.options.is_interactive;
+        if printed != pin {
+            let detail = if is_interactive {
+                "a spreadsheet's .0 after a PIN is removed, and a dash counts as no PIN"
+            } else {
+                "a spreadsheet's .0 after a PIN, or a dash, is imported as the PIN: the printed card will not work online"
+            };
+            self.file.note_once(row.line, Field::Pin, detail);
+        }
+        Ok(if is_interactive { printed } else { pin })
+    }
+
+    fn terms(&mut self, row: &Row<'_, Field>) -> Result<CardTerms, Omission<Field>> {
+        let field = if row.get(Field::Balance).is_empty() { Field::InitialBalance } else { Field::Balance };
+        let balance = self.amount(row, field)?;
         let Some(visits) = parse_count(row, Field::Visits)? else {
             let balance = balance.ok_or_else(|| (Field::Balance, "must not be empty".to_owned()))?;
             return Ok(CardTerms::new(self.currency, balance));
         };
+        let total = |value: i64| value.saturating_mul(i64::from(visits));
+        let stated = self.amount(row, Field::VisitValue)?;
         let share = balance.map(|balance| balance / i64::from(visits.max(1)));
-        let value = self.amount(row, Field::VisitValue)?.or(share).filter(|value| *value > 0 || visits == 0);
-        let value =
-            value.ok_or_else(|| (Field::VisitValue, "a pass needs the value of a visit".to_owned()))?;
-        let mut terms = CardTerms::new(self.currency, value.saturating_mul(i64::from(visits)));
-        if balance.is_some_and(|balance| balance != terms.amount) {
-            return Err(row.error(Field::Balance, "is not the visits left times the value of a visit"));
-        }
+        let value = match stated.or(share).filter(|value| *value > 0 || visits == 0) {
+            Some(value) if balance.is_none_or(|balance| balance == total(value)) => value,
+            Some(_value) if stated.is_some() || visits == 0 => {
+                return Err(row.error(field, "is not the visits left times the value of a visit").into());
+            }
+            Some(_rounded) => require(self.visit_value(&row.value(&[field, Field::Visits])))?,
+            None if visits == 0 && self.list.options.is_interactive => 0,
+            None => require(self.visit_value(""))?,
+        };
+        let mut terms = CardTerms::new(self.currency, total(value));
         let mut pass = PassTerms::new(value, parse_count(row, Field::PerPerformance)?.unwrap_or(visits));
         pass.covers_up_to = self.amount(row, Field::CoversUpTo)?;
         terms.pass = Some(pass);
         Ok(terms)
+    }
+
+    /// `value` describes a balance that the visits do not divide, or is empty if the row has no amount.
+    fn visit_value(&mut self, value: &str) -> Decision<i64, Field> {
+        let chosen = self.list.chosen(ImportValueKind::VisitValue, value);
+        let decision = match chosen {
+            Some(LEAVE_OUT) => Ok(None),
+            Some(text) => parse_minor_units(text, self.currency.code()).and_then(|amount| {
+                if amount > 0 {
+                    Ok(Some(amount))
+                } else {
+                    Err("the value of a visit must be above 0".to_owned())
+                }
+            }),
+            None if value.is_empty() => Err("a pass needs the value of a visit".to_owned()),
+            None => Err("the balance cannot be divided evenly among the visits: enter the value of a visit"
+                .to_owned()),
+        };
+        let decision = decision.map_err(|detail| (Field::VisitValue, detail));
+        self.list.record(ImportValueKind::VisitValue, value, &decision, NO_CHOICES, |_amount| {
+            labeled(chosen.unwrap_or_default())
+        });
+        decision
     }
 
     fn amount(&self, row: &Row<'_, Field>, field: Field) -> Result<Option<i64>, CellError> {
@@ -175,20 +313,58 @@ impl CardReader<'_> {
         parse_minor_units(row.get(field), self.currency.code()).map(Some).map_err(|detail| (field, detail))
     }
 
-    /// A card is valid through the whole of its last day.
-    fn expiry_ms(&self, text: &str) -> Result<Option<u64>, String> {
+    /// Returns a card's last valid day, and the end of that day in Unix milliseconds.
+    fn expiry(&mut self, row: &Row<'_, Field>) -> Result<Option<(Date, u64)>, Omission<Field>> {
+        let text = row.get(Field::Expires);
         if matches!(text, "" | "-") {
             return Ok(None);
         }
+        let order = self.date_order(row)?;
         let day = datetime::leading_date(text).map_or_else(|| text.to_owned(), |(day, _has_time)| day);
-        let day = datetime::parse_date(&day, self.conventions.order).map_err(|error| error.to_string())?;
-        datetime::parse_end_ms(&day.to_string(), self.zone).map(Some)
+        let detail = match datetime::parse_date(&day, order) {
+            Ok(day) => match datetime::parse_end_ms(&day.to_string(), self.zone) {
+                Ok(end_ms) => return Ok(Some((day, end_ms))),
+                Err(_overflow) => format!("{day} is out of range: choose whether it means no expiry"),
+            },
+            Err(error) => error.to_string(),
+        };
+        let value = row.value(&[Field::Expires]);
+        let unreadable = Err((Field::Expires, detail));
+        require(self.list.choose(ImportValueKind::Expiry, Field::Expires, &value, &["never"], unreadable))?;
+        Ok(None)
+    }
+
+    fn date_order(&mut self, row: &Row<'_, Field>) -> Result<Option<DayMonthOrder>, Omission<Field>> {
+        let usual = self.dates.day_month_order(self.country);
+        if !is_ambiguous_date(row.get(Field::Expires), self.dates) {
+            return Ok(usual);
+        }
+        let column = row.column_name(Field::Expires);
+        if !self.list.options.is_interactive && self.list.chosen(ImportValueKind::DateOrder, column).is_none()
+        {
+            let detail = "day and month could be swapped, and are read in the order of the venue's country";
+            self.file.note_once(row.line, Field::Expires, detail);
+            return Ok(usual);
+        }
+        let ambiguous = Err(row.error(Field::Expires, "may have the day or the month first: choose which"));
+        let index = self.list.choose(
+            ImportValueKind::DateOrder,
+            Field::Expires,
+            column,
+            &DATE_ORDER_TARGETS,
+            ambiguous,
+        );
+        Ok(Some(DATE_ORDERS[require(index)?]))
     }
 }
 
 fn parse_code(row: &Row<'_, Field>) -> Result<CardCode, CellError> {
-    CardCode::parse(row.code(Field::Code)?)
-        .ok_or_else(|| (Field::Code, "must have 4 to 64 letters and digits".to_owned()))
+    let text = row.code(Field::Code)?;
+    if without_zero_decimals(text) != text {
+        return Err(row.error(Field::Code, "got decimals from a spreadsheet: import the original export"));
+    }
+    CardCode::parse(text)
+        .ok_or_else(|| (Field::Code, "must have up to 64 letters and digits, and no colon".to_owned()))
 }
 
 fn parse_count(row: &Row<'_, Field>, field: Field) -> Result<Option<u16>, CellError> {
@@ -202,6 +378,8 @@ fn parse_count(row: &Row<'_, Field>, field: Field) -> Result<Option<u16>, CellEr
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
@@ -218,5 +396,88 @@ mod tests {
         let lines: Vec<usize> = file.report.errors().iter().filter_map(|error| error.line).collect();
         assert_eq!(lines, [7, 8, 9, 10, 11]);
         assert_eq!(file.report.tickets.skipped, 2);
+    }
+
+    fn read_interactively(text: &str, columns: serde_json::Value, values: serde_json::Value) -> CardFile {
+        let options = ReadOptions {
+            columns: serde_json::from_value(columns).unwrap(),
+            values: serde_json::from_value(values).unwrap(),
+            is_interactive: true,
+            ..ReadOptions::default()
+        };
+        read_with_options(text.as_bytes(), &options, "EUR".parse().unwrap(), &TimeZone::UTC, "DE").unwrap()
+    }
+
+    fn amounts(read: &CardFile) -> Vec<i64> {
+        read.cards.iter().map(|card| card.terms.amount).collect()
+    }
+
+    #[test]
+    fn the_seller_decides_statuses_expiries_and_visit_values() {
+        let text = "Code,Balance,Visits left,Expires,Status\nA1,10,,31.12.9999,live\nA2,20,,Never,dead\n\
+            A3,,6,12/01/2030,live\nA4,50,6,,live\n";
+        let asked = read_interactively(text, json!({}), json!({}));
+        let undecided = asked.file.values.iter().filter(|value| value.target.is_none());
+        let undecided: Vec<&str> = undecided.map(|value| value.value.as_str()).collect();
+        assert_eq!(
+            undecided,
+            ["live", "dead", "31.12.9999", "Never", "Expires", "", "Balance: 50 / Visits left: 6"]
+        );
+        assert_eq!((asked.cards.len(), asked.file.undecided_rows), (0, 4));
+        let values = json!({
+            "status": {"live": "import", "dead": ""},
+            "expiry": {"31.12.9999": "never"},
+            "date_order": {"Expires": "month_first"},
+            "visit_value": {"": "7,50", "Balance: 50 / Visits left: 6": "8.33"},
+        });
+        let decided = read_interactively(text, json!({}), values);
+        assert_eq!(amounts(&decided), [1_000, 0, 4_500, 4_998]);
+        assert_eq!(decided.cards[0].terms.expires_at_ms, None);
+        assert_eq!(decided.file.sample[1].cells["expires"], "2030-12-01");
+    }
+
+    #[test]
+    fn a_log_of_cards_is_read_once_its_columns_are_chosen() {
+        let text =
+            "Code,Amount,Left,Redeemed on,Clerk\nA1,50,,,\nA2,50,12.50,,\nA3,50,0,,\nA4,50,,2030-01-05,\n";
+        let detected = read_interactively(text, json!({}), json!({}));
+        assert!(
+            detected
+                .file
+                .unused_columns
+                .iter()
+                .map(|column| column.name.as_str())
+                .eq(["Left", "Redeemed on"])
+        );
+        let columns = json!({"balance": "Left", "initial_balance": "Amount", "blocked": "Redeemed on"});
+        let chosen = read_interactively(text, columns, json!({}));
+        assert_eq!(amounts(&chosen), [5_000, 1_250, 0, 0]);
+        assert!(chosen.file.unused_columns.is_empty());
+    }
+
+    #[test]
+    fn damage_by_a_spreadsheet_is_named() {
+        let messages = |rows: &str| {
+            let text = format!("Code,PIN,Expires,Balance\n{}", rows.replace(';', ",5\n"));
+            let (_cards, file) =
+                read(text.as_bytes(), &BTreeMap::new(), "EUR".parse().unwrap(), &TimeZone::UTC, "DE")
+                    .unwrap();
+            file.report.errors().into_iter().chain(file.notes).map(|note| note.detail).collect::<String>()
+        };
+        for (rows, cause) in [
+            ("A1,731,;A2,4410,;", "leading zeros"),
+            ("731,9,;4410,9,;", "leading zeros"),
+            ("A1,4410.0,;", ".0 after a PIN"),
+            ("4410.0,9,;", "got decimals"),
+            ("5044120098761230,9,;5044120098765550,9,;", "rounded"),
+            ("A1,9,03/04/2030;", "could be swapped"),
+        ] {
+            assert!(messages(rows).contains(cause), "{rows}: {}", messages(rows));
+        }
+        assert_eq!(messages("5044120098761230,0731,03/04/2030;5044120098765551,441,13/04/2030;"), "");
+        let repaired = read_interactively("Code,PIN,Balance\nA1,4410.0,5\nA2,-,5\n", json!({}), json!({}));
+        let printed =
+            [("A1", "4410"), ("A2", "")].map(|(code, pin)| CardCode::parse(code).unwrap().credential(pin));
+        assert!(repaired.cards.iter().map(|card| &card.credential).eq(&printed));
     }
 }

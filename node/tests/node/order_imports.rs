@@ -454,6 +454,32 @@ async fn unpaid_rows_need_a_decision_and_products_can_be_mapped() {
 }
 
 #[tokio::test]
+async fn a_row_for_a_party_becomes_tickets_that_share_its_price() {
+    let show = SalesFixture::open().await;
+    let file = "order,seat,quantity,price,status,barcode,name,phone\n1,A1-3,,50,paid,001,Ada,555 0100\n2,,2,30,paid,002;003,Bo,\n";
+    let unchanged = upload(&show, "dry_run=true", file).await;
+    assert_eq!(error_positions(&unchanged), json!([[2, "seat"], [3, "quantity"]]));
+    let preview = upload(&show, "dry_run=true&interactive=true", file).await;
+    assert_eq!(targets(&preview, "price"), json!([["price", 2, null]]));
+    let query =
+        |target: &str| format!("interactive=true&{}", values_query(&json!({"price": {"price": target}})));
+    let each = upload(&show, &format!("dry_run=true&{}", query("per_ticket")), file).await;
+    assert_eq!(each["amounts"][0]["decimal"], "210.00");
+    for _repetition in 0..2 {
+        let import = upload(&show, &query("per_row"), file).await;
+        assert_eq!(import["tickets"]["imported"], 5, "{import}");
+        assert_eq!(import["sample"][0]["cells"]["price"], "1 × 16.68 USD + 2 × 16.66 USD");
+    }
+    assert_eq!(order_of(&show, "002").id, order_of(&show, "003").id);
+    let id = order_of(&show, "001").id;
+    let extension = show.house.app.replica.snapshot().unwrap().ledger().unwrap().order_extension(id).unwrap();
+    assert_eq!(extension.contact.phone.text, "555 0100");
+    let refunded = upload(&show, &query("per_row"), &file.replace("paid", "refunded")).await;
+    assert_eq!(refunded["tickets"]["canceled"], 5);
+    show.close().await;
+}
+
+#[tokio::test]
 async fn past_dates_are_left_out_and_a_contradicting_date_needs_a_decision() {
     let show = SalesFixture::open().await;
     let file = "order,status,product,start\n1,paid,General,2001-02-03 19:30\n";

@@ -9,7 +9,7 @@ use marquee_state::quoted::QuotedText;
 use crate::csv_table::header::{COLUMNS_MAX, NAME_BYTES_MAX, split_currency};
 
 macro_rules! fields {
-    ($($field:ident $name:literal $aliases:literal,)*) => {
+    ($visibility:vis, $($field:ident $name:literal $aliases:literal,)*) => {
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub(crate) enum Field { $($field),* }
 
@@ -20,7 +20,7 @@ macro_rules! fields {
         }
 
         /// The fields to which a column can be mapped.
-        pub const FIELD_NAMES: &[&str] = &[$($name),*];
+        $visibility const FIELD_NAMES: &[&str] = &[$($name),*];
 
         const ALIASES: &[(Field, &str)] = &[$((Field::$field, $aliases)),*];
     };
@@ -29,6 +29,7 @@ pub(crate) use fields;
 
 // Each field has its name in the API, and its column names after `normalize`. The earliest one in the list wins.
 fields! {
+    pub(super),
     Order "order" "order ordercode orderid orderno ordernumber orderreference bookingnumber bestellnummer pedido \
         codigodelpedido",
     OrderDate "order_date" "orderdate orderedat purchasedate bookingdate bestelldatum kaufdatum fechadelpedido",
@@ -61,6 +62,14 @@ fields! {
     FirstName "first_name" "buyerfirstname firstname attendeefirstname vorname nombre",
     LastName "last_name" "buyerlastname buyersurname lastname surname attendeelastname attendeesurname nachname apellidos",
     Consent "consent" "consent marketingconsent newsletter einwilligung consentimiento",
+    Phone "phone" "phone",
+    Address "address" "address",
+    PostalCode "postal_code" "postalcode",
+    City "city" "city",
+    Note "note" "note",
+    // Only subscriber lists have the fields from here on.
+    Series "series" "series",
+    CustomerNo "customer_no" "customerno",
 }
 
 /// A field of one kind of spreadsheet, declared with `fields!`.
@@ -75,15 +84,22 @@ pub(crate) trait SheetField: Copy + Ord + 'static {
     const SHEET_MARKERS: &'static [Self];
     /// The fields that are empty in a row of totals.
     const NOT_IN_TOTALS: &'static [Self];
+    /// The fields whose cells, such as `No` or `6`, are unclear without their column's name.
+    const NAMED_IN_VALUES: &'static [Self];
     const EXPORTS: &'static [Export<Self>] = &[];
     /// The field that a column of check-in lists can be mapped to.
     const CHECK_IN: Option<Self> = None;
 
     fn from_column(name: &str) -> Option<Self> {
         let name = normalize(name);
-        let found =
-            Self::ALIASES.iter().find(|(_field, aliases)| aliases.split(' ').any(|alias| alias == name));
+        let found = Self::ALIASES
+            .iter()
+            .find(|(_field, aliases)| aliases.split_whitespace().any(|alias| alias == name));
         found.map(|(field, _aliases)| *field)
+    }
+
+    fn api_name(self) -> &'static str {
+        Self::ALIASES.iter().position(|entry| entry.0 == self).map_or("", |position| Self::NAMES[position])
     }
 }
 
@@ -94,6 +110,7 @@ impl SheetField for Field {
     // In a pretix workbook, a sheet of orders precedes the sheet of tickets.
     const SHEET_MARKERS: &'static [Self] = &[Self::Barcode, Self::Seat, Self::TicketType];
     const NOT_IN_TOTALS: &'static [Self] = &[Self::Barcode, Self::Status, Self::Seat, Self::Email];
+    const NAMED_IN_VALUES: &'static [Self] = &[Self::OrderStatus];
     const EXPORTS: &'static [Export<Self>] = &EXPORTS;
     const CHECK_IN: Option<Self> = Some(Self::CheckedIn);
 }

@@ -1,37 +1,44 @@
-//! Reads tickets that another system sold from a CSV or `.xlsx` file with one row per ticket.
+//! Reads tickets that another system sold from a CSV or `.xlsx` file with one row per ticket or party.
 //!
 //! The reader resolves performances and seats in the catalog, and finds duplicates within the file. The
 //! [use case](marquee_services::selling::order_imports) compares the result with the ledger.
 
+mod buyers;
 pub(crate) mod columns;
+#[cfg(test)]
+mod decision_tests;
 mod decisions;
-mod mapping;
+pub(crate) mod mapping;
 mod orders;
+mod parties;
 mod performances;
+pub(crate) mod preview;
 mod seats;
 pub mod subscribers;
 pub(crate) mod table;
 #[cfg(test)]
 mod tests;
-mod values;
+pub(crate) mod values;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::replica::Replica;
 use marquee_services::problem::FieldError;
 use marquee_services::selling::order_imports::{FileOrder, ImportReport};
 use marquee_state::organizations::Grant;
 
-pub use self::columns::FIELD_NAMES;
 use self::columns::{Columns, Field, SheetField};
 pub use self::mapping::{ChosenTargets, ImportValue, ImportValueKind};
 use self::orders::OrderBuilder;
 use self::performances::PerformanceFinder;
+pub use self::preview::{ImportSample, UnusedColumn};
 use self::table::Table;
 #[cfg(test)]
 pub(crate) use self::table::WORKBOOK;
 use crate::import::Encoding;
 
+/// The fields to which a column can be mapped.
+pub const FIELD_NAMES: &[&str] = columns::FIELD_NAMES.split_at(Field::Series as usize).0;
 /// Maximum number of rows below the header.
 pub const ROWS_MAX: usize = 150_000;
 /// Maximum size of a file after gzip decompression, and of the text in a worksheet.
@@ -55,6 +62,11 @@ pub struct ReadOptions {
     pub skipped_types: Vec<String>,
     /// Overrides the preselected targets of [`OrderFile::values`].
     pub values: ChosenTargets,
+    /// Whether a person checks the preview. The reader then returns sample rows, expands quantities and seat ranges,
+    /// and asks for a decision where it would otherwise guess or reject the row.
+    pub is_interactive: bool,
+    /// Whether to detect the columns of contact details, which a ledger stores from feature level 21 on.
+    pub detects_contacts: bool,
 }
 
 /// The content of a file.
@@ -67,7 +79,7 @@ pub struct OrderFile {
     pub header: Vec<String>,
     /// The column name of every field; empty if it has no column.
     pub columns: BTreeMap<String, String>,
-    /// The distinct performances, statuses and products, with their targets.
+    /// The distinct values, such as statuses, with their targets.
     pub values: Vec<ImportValue>,
     /// The number of rows that are errors because one of their values has no target.
     pub undecided_rows: usize,
@@ -77,6 +89,15 @@ pub struct OrderFile {
     pub report: ImportReport,
     /// Guesses and defaults that were applied.
     pub notes: Vec<FieldError>,
+    /// The columns that have values, but are not imported.
+    pub unused_columns: Vec<UnusedColumn>,
+    /// The first valid rows, if the import [is interactive](ReadOptions::is_interactive).
+    pub sample: Vec<ImportSample>,
+    is_interactive: bool,
+    /// Clients that make no decisions see undecided cards and subscribers only as errors.
+    pub(crate) lists_all_undecided: bool,
+    /// The texts of [`Self::note_once`] so far.
+    noted: BTreeSet<&'static str>,
 }
 
 /// Reads a file, which may be compressed with gzip. Blocks for seconds if it is large.
@@ -90,8 +111,9 @@ pub fn read(
     replica: &Replica,
     grant: &Grant,
 ) -> Result<OrderFile, String> {
-    let table = Table::<Field>::open(bytes, options.encoding, &options.columns)?;
-    let mut file = OrderFile::new(&table);
+    let table = Table::<Field>::open(bytes, options.encoding, &options.buyer_columns())?;
+    let mut file = OrderFile::new(&table, options);
+    file.inspect(&table, FIELD_NAMES, &[Field::Barcode]);
     for (field, detail) in missing_columns(&table.columns, options) {
         file.report.add_error(table.header_line, field.name(), detail.to_owned());
     }
@@ -106,12 +128,28 @@ pub fn read(
     Ok(OrderBuilder::new(replica, performances, options, file).read(&table))
 }
 
+impl ReadOptions {
+    /// Returns the chosen columns, and unmaps the other fields that these options must not detect.
+    fn buyer_columns(&self) -> BTreeMap<String, String> {
+        let mut undetected = Vec::new();
+        if !self.detects_contacts {
+            undetected.extend([Field::Phone, Field::Address, Field::PostalCode, Field::City, Field::Note]);
+        }
+        if !self.is_interactive {
+            undetected.extend([Field::Series, Field::CustomerNo]);
+        }
+        let unmapped = undetected.into_iter().map(|field| (field.name().to_owned(), String::new()));
+        unmapped.chain(self.columns.clone()).collect()
+    }
+}
+
 impl OrderFile {
-    pub(crate) fn new<F: SheetField>(table: &Table<F>) -> Self {
+    pub(crate) fn new<F: SheetField>(table: &Table<F>, options: &ReadOptions) -> Self {
         let Columns { export, names, positions, .. } = &table.columns;
         let mut file = Self {
             source: export.map(|export| export.name),
             header: names.iter().filter(|name| !name.is_empty()).cloned().collect(),
+            is_interactive: options.is_interactive,
             ..Self::default()
         };
         for ((field, _aliases), name) in F::ALIASES.iter().zip(F::NAMES) {
@@ -126,6 +164,12 @@ impl OrderFile {
 
     pub(crate) fn add_note(&mut self, line: usize, field: &str, detail: String) {
         self.notes.push(FieldError { pointer: field.to_owned(), detail, line: Some(line) });
+    }
+
+    pub(crate) fn note_once<F: SheetField>(&mut self, line: usize, field: F, detail: &'static str) {
+        if self.noted.insert(detail) {
+            self.add_note(line, field.api_name(), detail.to_owned());
+        }
     }
 }
 

@@ -1,32 +1,35 @@
 //! Turns rows into tickets, and groups them into orders.
 
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::command::{SeatOrArea, Secret};
+use marquee_ledger::contact::ContactInput;
 use marquee_ledger::imported_orders::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS};
+use marquee_ledger::order::Buyer;
 use marquee_ledger::{HallId, PerformanceId};
 use marquee_services::selling::order_imports::FileOrder;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatMap;
 use marquee_state::keys::random_bytes;
 
+use super::buyers::{add_contact, describe_buyer};
 use super::columns::Field;
 use super::decisions::{RowDecider, RowTarget};
-use super::mapping::{Decision, LISTED_VALUES_MAX};
+use super::mapping::{Omission, require};
+use super::parties::split_barcodes;
 use super::performances::PerformanceFinder;
-use super::seats::SeatFinder;
+use super::seats::{SeatFinder, describe_places};
 use super::table::{Row, Table};
-use super::values::{Status, parse_past_ms};
+use super::values::{Status, is_ambiguous_date, parse_past_ms};
 use super::{CellError, OrderFile, ReadOptions};
+use crate::amount::format_decimal;
 use crate::datetime::ConventionDetector;
 
 /// Maximum number of seats in all halls of a file, which bounds the memory for their labels.
 const HALL_SEATS_MAX: usize = 300_000;
-/// Further undecided rows are only counted, so that they cannot push other errors out of the report.
-const LISTED_UNDECIDED_MAX: usize = 100;
 /// Stands in for the seat of a canceled row, which its barcode identifies.
 const UNKNOWN_SEAT: SeatOrArea = SeatOrArea::Seat(u32::MAX);
 
@@ -37,7 +40,6 @@ pub(super) struct OrderBuilder<'a> {
     halls: BTreeMap<(HallId, u32), Rc<SeatFinder>>,
     hall_seats: usize,
     seen: BTreeMap<PerformanceId, SeenRows>,
-    notes: BTreeSet<&'static str>,
     /// Each order with the line numbers of its tickets.
     orders: Vec<(Box<ImportedOrder>, Vec<usize>)>,
     file: OrderFile,
@@ -67,7 +69,6 @@ impl<'a> OrderBuilder<'a> {
             halls: BTreeMap::new(),
             hall_seats: 0,
             seen: BTreeMap::new(),
-            notes: BTreeSet::new(),
             orders: Vec::new(),
             file,
         }
@@ -78,46 +79,33 @@ impl<'a> OrderBuilder<'a> {
             table.rows().for_each(|row| self.order_times.add_sample(&row.order_time()));
         }
         for row in table.rows() {
-            if let Err((field, detail)) = self.add_row(&row) {
-                self.file.report.add_error(row.line, field.name(), detail);
+            if let Err(omission) = self.add_row(&row) {
+                self.file.count_omission(row.line, omission);
             }
         }
         for (detail, line) in self.decider.performances.notes {
             self.file.add_note(line, Field::Performance.name(), detail.to_owned());
         }
-        if self.decider.list.is_truncated {
-            let detail =
-                format!("only the first {LISTED_VALUES_MAX} statuses, products and areas are listed");
-            self.file.add_note(table.header_line, "", detail);
-        }
-        self.file.values = self.decider.list.values;
-        self.file.values.sort_by_key(|value| value.kind);
+        self.decider.list.finish(&mut self.file, table.header_line);
         self.file.orders =
             self.orders.into_iter().map(|(order, lines)| FileOrder::new(order, &lines)).collect();
         self.file
     }
 
-    fn add_row(&mut self, row: &Row<'_>) -> Result<(), CellError> {
-        if row.is_too_long() {
-            let detail =
-                "the row is longer than the header: put quotes around values that contain the separator";
-            return Err((Field::Order, detail.to_owned()));
-        }
-        let decision = self.decider.decide(row);
-        let Some(target) = self.count_unless_imported(row, decision) else { return Ok(()) };
+    fn add_row(&mut self, row: &Row<'_>) -> Result<(), Omission> {
+        row.check_length(Field::Order)?;
+        let target = require(self.decider.decide(row))?;
         let reference = row.code(Field::Order)?;
         if reference.is_empty() {
-            return Err((Field::Order, "the order reference is missing".to_owned()));
+            return Err(Omission::Invalid(Field::Order, "the order reference is missing".to_owned()));
         }
-        let Some(ticket) = self.read_ticket(row, &target)? else { return Ok(()) };
+        let tickets = self.read_tickets(row, &target)?;
         let performance = target.performance;
-        let buyer = ticket.is_valid.then(|| row.buyer()).transpose()?;
-        let placed_at_ms = self.past_ms(&row.order_time(), &performance);
-        if placed_at_ms.is_none() && row.has(Field::OrderDate) {
-            self.note_once(row, Field::OrderDate, "orders without a readable date get today's date");
-        }
+        let buyer = tickets[0].is_valid.then(|| self.file.read_buyer(row)).transpose()?;
+        let is_valid = buyer.is_some();
+        let placed_at_ms = self.order_time_ms(row, &performance);
         let (seen, orders) = (self.seen.entry(performance.id).or_default(), &mut self.orders);
-        seen.claim(row, &ticket)?;
+        seen.claim(row, &tickets)?;
         // Like the ledger, ignore a reference's leading zeros.
         let position =
             *seen.orders.entry(reference.trim_start_matches('0').to_owned()).or_insert(orders.len());
@@ -125,79 +113,107 @@ impl<'a> OrderBuilder<'a> {
             orders.push((Box::new(new_order(&performance, reference)), Vec::new()));
         }
         let (order, lines) = &mut orders[position];
-        if lines.len() == MAX_BATCH_TICKETS {
-            return Err(
-                row.error(Field::Order, &format!("has more than {MAX_BATCH_TICKETS} tickets: split it"))
-            );
+        if lines.len() + tickets.len() > MAX_BATCH_TICKETS {
+            let detail = format!("has more than {MAX_BATCH_TICKETS} tickets: split it");
+            return Err(row.error(Field::Order, &detail).into());
         }
-        // The first valid row with an e-mail address names the buyer. Consent applies only to its own row's address.
-        match buyer {
-            Some(buyer) if !order.buyer.email.is_empty() => {
-                order.has_consent &= buyer.email != order.buyer.email || row.has_consent();
-            }
-            Some(buyer) if !buyer.email.is_empty() || order.buyer.name.is_empty() => {
-                order.has_consent = !buyer.email.is_empty() && row.has_consent();
-                order.buyer = buyer;
-            }
-            Some(_) | None => {}
+        if let Some(buyer) = buyer {
+            add_buyer(order, buyer, row, &mut self.file);
         }
         order.placed_at_ms = order.placed_at_ms.or(placed_at_ms);
         // Most orders have one or two tickets, and `push` alone would allocate room for four.
-        order.tickets.reserve_exact(1);
-        order.tickets.push(ticket);
-        lines.push(row.line);
+        order.tickets.reserve_exact(tickets.len());
+        order.tickets.extend_from_slice(&tickets);
+        lines.resize(order.tickets.len(), row.line);
+        if is_valid && self.file.needs_sample() {
+            self.add_sample(row.line, position, &tickets, &performance);
+        }
         Ok(())
     }
 
-    /// Returns a decision's target, or counts the row as skipped or undecided.
-    fn count_unless_imported<T>(&mut self, row: &Row<'_>, decision: Decision<T>) -> Option<T> {
-        match decision {
-            Ok(Some(target)) => return Some(target),
-            Ok(None) => self.file.report.tickets.skipped += 1,
-            Err((field, detail)) => {
-                self.file.undecided_rows += 1;
-                if self.file.undecided_rows <= LISTED_UNDECIDED_MAX {
-                    self.file.report.add_error(row.line, field.name(), detail);
-                } else {
-                    self.file.report.error_count += 1;
-                }
-            }
-        }
-        None
-    }
-
-    /// Returns `None` if the row's area is left out or undecided.
-    fn read_ticket(
-        &mut self,
-        row: &Row<'_>,
-        target: &RowTarget,
-    ) -> Result<Option<ImportedTicket>, CellError> {
+    /// Returns at least one ticket.
+    fn read_tickets(&mut self, row: &Row<'_>, target: &RowTarget) -> Result<Vec<ImportedTicket>, Omission> {
         let performance = &*target.performance;
         let status = row.status_with_flags(target.status)?;
-        let barcode = row.code(Field::Barcode)?.to_owned();
+        let barcode = row.code(Field::Barcode)?;
         let seats = self.seat_finder(performance)?;
-        let needs_area = seats.needs_area(row);
-        let seat = if needs_area { self.decider.area(row, &seats) } else { seats.find(row).map(Some) };
-        if status == Status::Void {
-            let seat = seat.ok().flatten().unwrap_or(UNKNOWN_SEAT);
-            let mut ticket = ImportedTicket::new(seat, target.concession, 0, barcode);
-            ticket.is_valid = false;
-            return Ok(Some(ticket));
+        let list = &mut self.decider.list;
+        let is_valid = status != Status::Void;
+        let mut places = match list.places(row, &seats) {
+            Err(_omission) if !is_valid => vec![UNKNOWN_SEAT],
+            places => places?,
+        };
+        let quantity = list.apply_quantity(row, &mut places);
+        let barcodes = split_barcodes(barcode, places.len());
+        let mut prices = vec![0; places.len()];
+        if is_valid {
+            quantity?;
+            if barcode.is_empty() {
+                self.file.note_once(
+                    row.line,
+                    Field::Barcode,
+                    "without a barcode, the old ticket cannot be scanned",
+                );
+            } else if barcodes.contains(&"") {
+                let detail =
+                    "a barcode admits only one person of its row: e-mail the new tickets to their buyers";
+                self.file.note_once(row.line, Field::Barcode, detail);
+            }
+            prices = list.prices(row, places.len(), performance.sale.currency)?;
         }
-        let seat = if needs_area { self.count_unless_imported(row, seat) } else { seat? };
-        let Some(seat) = seat else { return Ok(None) };
-        if !matches!(row.get(Field::Quantity), "" | "1" | "1.0" | "1,0" | "1.00" | "1,00") {
-            return Err(row.error(Field::Quantity, "must be 1: export one row per ticket"));
-        }
-        if barcode.is_empty() {
-            self.note_once(row, Field::Barcode, "without a barcode, the old ticket cannot be scanned");
-        }
-        let price = row.price(performance.sale.currency.code())?;
-        let mut ticket = ImportedTicket::new(seat, target.concession, price, barcode);
-        ticket.checked_in_at_ms = (status == Status::CheckedIn).then(|| {
+        let checked_in_at_ms = (status == Status::CheckedIn).then(|| {
             self.past_ms(row.get(Field::CheckedIn), performance).unwrap_or_else(|| self.replica.clock_ms())
         });
-        Ok(Some(ticket))
+        let tickets = places.into_iter().zip(prices).zip(barcodes).map(|((place, price), barcode)| {
+            let mut ticket = ImportedTicket::new(place, target.concession, price, barcode.to_owned());
+            ticket.is_valid = is_valid;
+            ticket.checked_in_at_ms = checked_in_at_ms;
+            ticket
+        });
+        Ok(tickets.collect())
+    }
+
+    fn add_sample(
+        &mut self,
+        line: usize,
+        position: usize,
+        tickets: &[ImportedTicket],
+        performance: &Performance,
+    ) {
+        let Ok(Some(map)) = self.replica.seat_map(performance.hall, performance.seat_map_version) else {
+            return;
+        };
+        let order = &self.orders[position].0;
+        let prices = tickets.chunk_by(|one, other| one.price == other.price).map(|same| {
+            format!("{} × {} {}", same.len(), format_decimal(same[0].price, order.currency), order.currency)
+        });
+        let ticket_type = performance.sale.concessions.get(usize::from(tickets[0].concession));
+        let mut cells = vec![
+            (Field::Order, order.reference.clone()),
+            (Field::Barcode, tickets[0].barcode.clone()),
+            (Field::Event, self.decider.performances.label(performance)),
+            (Field::Seat, describe_places(&map, tickets.iter().map(|ticket| ticket.place))),
+            (Field::TicketType, ticket_type.cloned().unwrap_or_default()),
+            (Field::Price, prices.collect::<Vec<_>>().join(" + ")),
+            (Field::CheckedIn, tickets[0].checked_in_at_ms.map_or("", |_at_ms| "✓").to_owned()),
+        ];
+        cells.extend(describe_buyer(&order.buyer, &order.contact));
+        self.file.add_sample(line, cells);
+    }
+
+    fn order_time_ms(&mut self, row: &Row<'_>, performance: &Performance) -> Option<u64> {
+        let placed_at_ms = self.past_ms(&row.order_time(), performance);
+        if placed_at_ms.is_none() && row.has(Field::OrderDate) {
+            self.file.note_once(
+                row.line,
+                Field::OrderDate,
+                "orders without a readable date get today's date",
+            );
+        } else if is_ambiguous_date(row.get(Field::OrderDate), self.order_times) {
+            let detail = "day and month could be swapped, and are read in the order of the venue's country";
+            self.file.note_once(row.line, Field::OrderDate, detail);
+        }
+        placed_at_ms
     }
 
     fn past_ms(&self, text: &str, performance: &Performance) -> Option<u64> {
@@ -229,33 +245,46 @@ impl<'a> OrderBuilder<'a> {
         self.hall_seats += map.seats.len();
         Ok(Rc::clone(entry.insert(Rc::new(SeatFinder::new(&map)))))
     }
-
-    fn note_once(&mut self, row: &Row<'_>, field: Field, detail: &'static str) {
-        if self.notes.insert(detail) {
-            self.file.add_note(row.line, field.name(), detail.to_owned());
-        }
-    }
 }
 
 impl SeenRows {
-    /// Records a valid ticket's barcode and seat, unless an earlier row has one of them.
-    fn claim(&mut self, row: &Row<'_>, ticket: &ImportedTicket) -> Result<(), CellError> {
-        if !ticket.is_valid {
-            return Ok(());
-        }
-        if let Some(line) = self.barcodes.get(&ticket.barcode) {
+    /// Records the barcodes and seats of a row's valid tickets, unless an earlier row has one of them.
+    fn claim(&mut self, row: &Row<'_>, tickets: &[ImportedTicket]) -> Result<(), CellError> {
+        let valid = || tickets.iter().filter(|ticket| ticket.is_valid);
+        if let Some(line) = valid().find_map(|ticket| self.barcodes.get(&ticket.barcode)) {
             return Err((Field::Barcode, format!("line {line} has the same barcode")));
         }
-        if let Some(line) = self.seats.get(&ticket.place) {
+        if let Some(line) = valid().find_map(|ticket| self.seats.get(&ticket.place)) {
             return Err((Field::Seat, format!("line {line} has the same seat")));
         }
-        if !ticket.barcode.is_empty() {
-            self.barcodes.insert(ticket.barcode.clone(), row.line);
-        }
-        if matches!(ticket.place, SeatOrArea::Seat(_)) {
-            self.seats.insert(ticket.place, row.line);
+        for ticket in valid() {
+            if !ticket.barcode.is_empty() {
+                self.barcodes.insert(ticket.barcode.clone(), row.line);
+            }
+            if matches!(ticket.place, SeatOrArea::Seat(_)) {
+                self.seats.insert(ticket.place, row.line);
+            }
         }
         Ok(())
+    }
+}
+
+/// The first valid row with an e-mail address names the buyer. Consent applies only to its own row's e-mail address,
+/// and contact details only to its own row's person.
+fn add_buyer(order: &mut ImportedOrder, buyer: Buyer, row: &Row<'_>, file: &mut OrderFile) {
+    let mut is_same_person = buyer.name == order.buyer.name;
+    if !order.buyer.email.is_empty() {
+        order.has_consent &= buyer.email != order.buyer.email || row.has_consent();
+        is_same_person &= buyer.email.is_empty() || buyer.email == order.buyer.email;
+    } else if !buyer.email.is_empty() || order.buyer.name.is_empty() {
+        order.has_consent = !buyer.email.is_empty() && row.has_consent();
+        order.buyer = buyer;
+        if !std::mem::replace(&mut is_same_person, true) {
+            order.contact = ContactInput::default();
+        }
+    }
+    if is_same_person {
+        add_contact(&mut order.contact, row, file);
     }
 }
 

@@ -30,7 +30,7 @@ pub(super) const PERFORMANCES_MAX: usize = 10_000;
 pub(super) const PERFORMANCE_FIELDS: [Field; 6] =
     [Field::Performance, Field::Event, Field::StartsAt, Field::Date, Field::Time, Field::Hall];
 /// A country that writes the day first, and one that writes the month first.
-const DATE_ORDER_COUNTRIES: [&str; 2] = ["GB", "US"];
+pub(super) const DATE_ORDER_COUNTRIES: [&str; 2] = ["GB", "US"];
 
 type Lookup = Result<Arc<Performance>, CellError>;
 

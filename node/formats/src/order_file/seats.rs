@@ -1,6 +1,6 @@
 //! Finds a row's seat or area by its labels.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use marquee_ledger::command::SeatOrArea;
 use marquee_search::fold::fold;
@@ -25,6 +25,9 @@ pub(super) struct SeatFinder {
     areas: Labels,
     /// The name of each area, or its key if the name is ambiguous.
     pub(super) area_names: Vec<String>,
+    /// The sections that have seats.
+    pub(super) section_names: Vec<String>,
+    section_keys: HashSet<String>,
 }
 
 impl SeatFinder {
@@ -41,6 +44,11 @@ impl SeatFinder {
                 );
             }
         }
+        for name in map.rows.iter().map(|row| section_name(row.section)) {
+            if finder.section_keys.insert(key(&[name])) {
+                finder.section_names.push(name.to_owned());
+            }
+        }
         for (index, area) in (0..).zip(&map.areas) {
             for section in [section_name(area.section), ""] {
                 for name in [area.name.as_str(), area.key.as_str(), ""] {
@@ -54,6 +62,11 @@ impl SeatFinder {
             finder.area_names.push(name.to_owned());
         }
         finder
+    }
+
+    /// An empty name stands for any section.
+    pub(super) fn has_section(&self, name: &str) -> bool {
+        fold(name).is_empty() || self.section_keys.contains(&key(&[name]))
     }
 
     pub(super) fn area_named(&self, name: &str) -> Option<SeatOrArea> {
@@ -74,6 +87,15 @@ impl SeatFinder {
         if row_label.is_empty() && seat.is_empty() {
             return self.find_area(row);
         }
+        self.find_seat(section, row_label, seat)
+    }
+
+    pub(super) fn find_seat(
+        &self,
+        section: &str,
+        row_label: &str,
+        seat: &str,
+    ) -> Result<SeatOrArea, CellError> {
         let found = self.seats.get(&key(&[section, row_label, seat])).or_else(|| {
             // One cell may have both labels, as in `A12`.
             let letters = seat.trim_end_matches(|letter: char| letter.is_ascii_digit());
@@ -104,6 +126,31 @@ impl SeatFinder {
             .or_else(|| find(section, "").filter(|_area| is_standing))
             .ok_or_else(|| (Field::Seat, "the row needs a seat, or the name of a standing area".to_owned()))
     }
+}
+
+/// Names seats and areas for people, as in `Stalls A 1, A 2`.
+pub(super) fn describe_places(map: &SeatMap, places: impl Iterator<Item = SeatOrArea>) -> String {
+    let mut section = None;
+    let describe = |place: SeatOrArea| match place {
+        SeatOrArea::Area(area) => Some(map.areas.get(usize::from(area))?.name.clone()),
+        SeatOrArea::Seat(seat) => {
+            let row = map
+                .rows
+                .iter()
+                .flat_map(|row| std::iter::repeat_n(row, row.seats as usize))
+                .nth(seat as usize)?;
+            let label = format!("{} {}", row.label, map.seats.labels.get(seat as usize)?);
+            let is_same_section = section.replace(row.section) == Some(row.section);
+            Some(if is_same_section {
+                label
+            } else {
+                format!("{} {label}", map.sections[usize::from(row.section)].name)
+            })
+        }
+    };
+    let mut names: Vec<String> = places.filter_map(describe).collect();
+    names.dedup();
+    names.join(", ")
 }
 
 fn insert(labels: &mut Labels, parts: &[&str], target: SeatOrArea) {

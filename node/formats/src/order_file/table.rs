@@ -87,8 +87,11 @@ impl<F: SheetField> Table<F> {
 impl<F: SheetField> Row<'_, F> {
     /// Returns a field's cell, which is empty if the field has no column.
     pub(crate) fn get(&self, field: F) -> &str {
-        let position = self.table.columns.positions.get(&field);
-        position.and_then(|position| self.record.get(*position)).unwrap_or_default().trim()
+        self.table.columns.positions.get(&field).map_or("", |position| self.cell(*position))
+    }
+
+    pub(super) fn cell(&self, position: usize) -> &str {
+        self.record.get(position).unwrap_or_default().trim()
     }
 
     pub(crate) fn has(&self, field: F) -> bool {
@@ -104,9 +107,14 @@ impl<F: SheetField> Row<'_, F> {
         self.table.columns.has_check_in_lists && F::CHECK_IN.is_some_and(|field| !self.get(field).is_empty())
     }
 
-    /// Returns whether the row has values beyond the header, as after an unquoted separator.
-    pub(crate) fn is_too_long(&self) -> bool {
-        self.record.iter().skip(self.table.header.len()).any(|cell| !cell.trim().is_empty())
+    /// Reports values beyond the header, as after an unquoted separator, as an error of `field`.
+    pub(crate) fn check_length(&self, field: F) -> Result<(), (F, String)> {
+        if self.record.iter().skip(self.table.header.len()).any(|cell| !cell.trim().is_empty()) {
+            let detail =
+                "the row is longer than the header: put quotes around values that contain the separator";
+            return Err((field, detail.to_owned()));
+        }
+        Ok(())
     }
 }
 

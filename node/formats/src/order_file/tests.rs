@@ -31,7 +31,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 fn describe(row: &Row<'_>) -> String {
     let [order, barcode] = [Field::Order, Field::Barcode].map(|field| row.code(field).unwrap());
     let (status, price) = (status_of(row).unwrap(), row.price("EUR").unwrap());
-    format!("{order} {status:?} {price} {} {barcode}", row.buyer().unwrap().name)
+    format!("{order} {status:?} {price} {} {barcode}", OrderFile::default().read_buyer(row).unwrap().name)
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn eventbrite_report_without_a_status_is_recognized() {
         "Order ID,Ticket type,Seating location 1,Seating location 2,Seating location 3,Barcode number,Scanned in\n\
          31,Adult,Stalls,B,2,0031,Yes\nTOTALS,,,,,,\n",
     );
-    assert_eq!(OrderFile::new(&table).source, Some("Eventbrite"));
+    assert_eq!(OrderFile::new(&table, &ReadOptions::default()).source, Some("Eventbrite"));
     assert_eq!(statuses(&table), [Some(CheckedIn)]);
     assert_eq!(SeatFinder::new(&small_map()).find(&table.rows().next().unwrap()), Ok(Seat(4)));
 }

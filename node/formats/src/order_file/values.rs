@@ -1,20 +1,18 @@
-//! Parses the status, codes, times, price and buyer of a row.
+//! Parses the status, codes, times and price of a row.
 
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use marquee_ledger::imported_orders::MAX_TEXT_BYTES;
-use marquee_ledger::order::Buyer;
 use marquee_search::fold::fold;
-use marquee_services::selling::use_cases::{NAME_CHARS_MAX, validate_line};
-use marquee_state::accounts::EmailAddress;
 use marquee_state::quoted::QuotedText;
 
 use super::CellError;
 use super::columns::{Field, SheetField};
+use super::performances::DATE_ORDER_COUNTRIES;
 use super::table::Row;
 use crate::amount::parse_minor_units;
-use crate::datetime::{self, DateTimeConventions};
+use crate::datetime::{self, ConventionDetector, DateTimeConventions};
 use crate::forms::amount::normalize_currency_code;
 use crate::workbook;
 
@@ -80,27 +78,6 @@ impl Row<'_> {
             );
         }
         parse_minor_units(self.get(Field::Price), currency).map_err(|detail| (Field::Price, detail))
-    }
-
-    /// The name and the e-mail address may both be empty.
-    pub(super) fn buyer(&self) -> Result<Buyer, CellError> {
-        let name = match [Field::Name, Field::FirstName, Field::LastName].map(|field| self.get(field)) {
-            _attendee if !self.get(Field::BillingName).is_empty() => self.get(Field::BillingName).to_owned(),
-            ["", first, last] => format!("{first} {last}"),
-            // Beside a column of first names, "Name" often means the last name.
-            [last, first, ""] if !last.contains(first) => format!("{first} {last}"),
-            [full, _first, _last] => full.to_owned(),
-        };
-        let name =
-            validate_line(&name, "", NAME_CHARS_MAX).map_err(|problem| (Field::Name, problem.message()))?;
-        let email = match self.get(Field::Email) {
-            "" => String::new(),
-            text => match text.parse::<EmailAddress>() {
-                Ok(email) => email.as_str().to_owned(),
-                Err(_invalid) => return Err(self.error(Field::Email, "is not an e-mail address")),
-            },
-        };
-        Ok(Buyer { email, name, ..Buyer::default() })
     }
 
     /// Returns the order's date and time as one text, which may be empty.
@@ -180,6 +157,14 @@ pub(super) fn parse_past_ms(text: &str, conventions: DateTimeConventions, zone: 
     let exact = text.parse::<Timestamp>().ok().or_else(|| parse(text));
     let at = exact.or_else(|| parse(&datetime::leading_date(text)?.0))?;
     u64::try_from(at.as_millisecond()).ok()
+}
+
+/// Returns whether a date could be read with its day and month swapped, although `detector` has seen the whole column.
+pub(crate) fn is_ambiguous_date(text: &str, detector: ConventionDetector) -> bool {
+    let Some((date, _has_time)) = datetime::leading_date(text) else { return false };
+    let dates =
+        DATE_ORDER_COUNTRIES.map(|country| datetime::parse_date(&date, detector.day_month_order(country)));
+    matches!(dates, [Ok(day_first), Ok(month_first)] if day_first != month_first)
 }
 
 fn is_one_of(words: &str, folded: &str) -> bool {

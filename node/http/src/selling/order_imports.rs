@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use axum::Extension;
 use marquee_formats::amount::format_decimal;
 use marquee_formats::import::Encoding;
-use marquee_formats::order_file::{self, ImportValue, ReadOptions};
+use marquee_formats::order_file::{self, ImportSample, ImportValue, ReadOptions, UnusedColumn};
+use marquee_ledger::Currency;
 use marquee_ledger::imported_orders::ImportId;
 use marquee_services::RequestContext;
 use marquee_services::selling::order_imports::{
     self, ImportOptions, ImportProgress, OrderImportCounts, OrderImportSummary, UnlistedTickets,
 };
+use marquee_state::levels;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use utoipa::ToSchema;
@@ -60,6 +62,10 @@ struct OrderImportQuery {
     /// E-mail the new tickets to their buyers, for up to 10,000 orders per day and 20 per recipient and day.
     #[serde(default)]
     send_email: bool,
+    /// For a client in which a person checks the preview. Returns a `sample`, and lists as undecided `values` what
+    /// would otherwise be guessed or rejected. Expands quantities and seat ranges.
+    #[serde(default)]
+    interactive: bool,
     /// Return the totals and errors without writing anything.
     #[serde(default)]
     dry_run: bool,
@@ -84,6 +90,10 @@ struct OrderImportResult {
     values: Vec<ImportValue>,
     /// Rows that are errors because one of their values has no target. `errors` lists only the first 100.
     undecided_rows: usize,
+    /// The columns that have values, but are not imported.
+    unused_columns: Vec<UnusedColumn>,
+    /// The first valid rows as they will be imported. Empty without `interactive`.
+    sample: Vec<ImportSample>,
     /// Earlier tickets that the file no longer lists. A request that continues an import may omit them.
     #[serde(skip_serializing_if = "Option::is_none")]
     unlisted: Option<UnlistedTickets>,
@@ -99,17 +109,18 @@ struct OrderImportResult {
     error_count: usize,
     /// The first 1,000 errors. The pointer is a field name.
     errors: Vec<FieldError>,
-    /// Guesses and defaults that were applied. Notes without a line repeat `unlisted` and `over_allowance`.
+    /// Guesses and defaults that were applied. Notes without a line repeat `unused_columns`, `unlisted` and
+    /// `over_allowance`.
     notes: Vec<FieldError>,
 }
 
-/// A sum that was paid elsewhere.
+/// An amount in an import.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct OrderImportAmount {
     /// ISO 4217 code.
-    pub(super) currency: String,
+    currency: String,
     /// The sum as a decimal number, such as `1234.50`.
-    pub(super) decimal: String,
+    decimal: String,
 }
 
 /// Import sold tickets from a file
@@ -135,7 +146,7 @@ async fn import_orders(
 ) -> Result<axum::Json<OrderImportResult>, Problem> {
     let (deadline, seller, replica) =
         (work_deadline(&context), grant.organization, context.replica().clone());
-    let (read_options, options) = (query.read_options()?, query.import_options());
+    let (read_options, options) = (query.read_options(&context)?, query.import_options());
     let (request, upload, is_dry_run) = (format!("{grant:?} {read_options:?}"), bytes.clone(), query.dry_run);
     let key =
         run_blocking(move || Ok(blake3::Hasher::new().update(request.as_bytes()).update(&upload).finalize()))
@@ -163,10 +174,7 @@ async fn import_orders(
     .await?;
     let notes = file.notes.iter().cloned().chain(warnings(&progress)).collect();
     let report = progress.report;
-    let amounts = report.amounts.iter().map(|(currency, amount)| OrderImportAmount {
-        currency: currency.code().to_owned(),
-        decimal: format_decimal(*amount, *currency),
-    });
+    let amounts = report.amounts.iter().map(|(currency, amount)| OrderImportAmount::new(*amount, *currency));
     let result = OrderImportResult {
         id: progress.id.map(|id| id.to_string()),
         complete: progress.is_complete,
@@ -175,6 +183,8 @@ async fn import_orders(
         columns: file.columns.clone(),
         values: file.values.clone(),
         undecided_rows: file.undecided_rows,
+        unused_columns: file.unused_columns.clone(),
+        sample: file.sample.clone(),
         unlisted: progress.unlisted,
         over_allowance: progress.over_allowance,
         tickets: report.tickets,
@@ -233,7 +243,7 @@ async fn undo_order_import(
 
 /// Words the findings that a client would miss if it showed only errors and notes.
 fn warnings(progress: &ImportProgress) -> Vec<FieldError> {
-    let findings = [
+    counted_notes(&[
         (
             "order",
             progress.unlisted.as_ref().map_or(0, |unlisted| unlisted.count),
@@ -244,9 +254,13 @@ fn warnings(progress: &ImportProgress) -> Vec<FieldError> {
             progress.over_allowance,
             "orders beyond your allowance are imported without an e-mail address: ask the operator to raise it",
         ),
-    ];
-    let found = findings.into_iter().filter(|(_field, count, _text)| *count > 0);
-    let notes = found.map(|(field, count, text)| FieldError {
+    ])
+}
+
+/// Returns a note for each field, count and text whose count is not 0.
+pub(super) fn counted_notes(findings: &[(&str, usize, &str)]) -> Vec<FieldError> {
+    let found = findings.iter().filter(|(_field, count, _text)| *count > 0);
+    let notes = found.map(|&(field, count, text)| FieldError {
         pointer: field.to_owned(),
         detail: format!("{text} ({count} affected)"),
         line: None,
@@ -259,15 +273,35 @@ pub(super) fn work_deadline(context: &RequestContext) -> Instant {
     Instant::now() + context.settings().limits.request_timeout / 3
 }
 
+/// Parses the parameters that all spreadsheet imports have.
+pub(super) fn sheet_options(
+    context: &RequestContext,
+    columns: Option<&str>,
+    values: Option<&str>,
+    is_interactive: bool,
+) -> Result<ReadOptions, Problem> {
+    let mut options = ReadOptions::default();
+    options.columns = serde_json::from_str(columns.unwrap_or("{}"))
+        .map_err(|error| invalid_parameter("columns", &error.to_string()))?;
+    options.values = serde_json::from_str(values.unwrap_or("{}"))
+        .map_err(|error| invalid_parameter("values", &error.to_string()))?;
+    options.is_interactive = is_interactive;
+    options.detects_contacts = context.replica().feature_level() >= levels::WHOLE_PURCHASES;
+    Ok(options)
+}
+
+impl OrderImportAmount {
+    pub(super) fn new(amount: i64, currency: Currency) -> Self {
+        Self { currency: currency.code().to_owned(), decimal: format_decimal(amount, currency) }
+    }
+}
+
 impl OrderImportQuery {
-    fn read_options(&self) -> Result<ReadOptions, Problem> {
+    fn read_options(&self, context: &RequestContext) -> Result<ReadOptions, Problem> {
         let encoding = self.encoding.as_deref().map(str::parse::<Encoding>).transpose();
-        let mut options = ReadOptions::default();
+        let mut options =
+            sheet_options(context, self.columns.as_deref(), self.values.as_deref(), self.interactive)?;
         options.encoding = encoding.map_err(|error| invalid_parameter("encoding", &error.to_string()))?;
-        options.columns = serde_json::from_str(self.columns.as_deref().unwrap_or("{}"))
-            .map_err(|error| invalid_parameter("columns", &error.to_string()))?;
-        options.values = serde_json::from_str(self.values.as_deref().unwrap_or("{}"))
-            .map_err(|error| invalid_parameter("values", &error.to_string()))?;
         options.performance = self.performance.clone().filter(|reference| !reference.is_empty());
         options.skipped_types =
             self.skip_types.iter().flat_map(|names| names.split(';')).map(str::to_owned).collect();

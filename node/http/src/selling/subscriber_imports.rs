@@ -1,7 +1,5 @@
 //! Import of a series' subscribers from a spreadsheet.
 
-use std::collections::BTreeMap;
-
 use marquee_formats::order_file::subscribers;
 use marquee_ledger::PackageId;
 use marquee_services::RequestContext;
@@ -10,8 +8,8 @@ use marquee_services::selling::packages;
 use serde::Deserialize;
 
 use super::card_imports::SheetImportResult;
+use super::order_imports::sheet_options;
 use crate::catalog::halls::run_blocking;
-use crate::catalog::imports::invalid_parameter;
 use crate::extract::{Id, IdempotencyKey, Query, RawBody};
 use crate::problem::Problem;
 use crate::routing::Routes;
@@ -27,6 +25,12 @@ pub(crate) fn router(app: &App) -> Routes {
 struct SubscriberImportQuery {
     /// A JSON object of column names by field. Omitted fields are detected.
     columns: Option<String>,
+    /// A JSON object that maps the response's `values` to targets, by kind and value, as for sold tickets.
+    values: Option<String>,
+    /// For a client in which a person checks the preview. Returns a `sample`, and lists as undecided `values` what
+    /// would otherwise be guessed or rejected. Expands quantities and seat ranges.
+    #[serde(default)]
+    interactive: bool,
     /// Imports the valid subscribers of a file that has errors.
     #[serde(default)]
     skip_errors: bool,
@@ -56,10 +60,11 @@ async fn import_subscribers(
     let first = offer.dates.first().and_then(|date| context.selling().performance_or_draft(*date));
     let first = first.ok_or_else(|| Problem::new(kinds::RENEWAL_CLOSED))?;
     let hall = context.selling().seat_map(&first)?;
-    let columns: BTreeMap<String, String> = serde_json::from_str(query.columns.as_deref().unwrap_or("{}"))
-        .map_err(|error| invalid_parameter("columns", &error.to_string()))?;
+    let choices =
+        sheet_options(&context, query.columns.as_deref(), query.values.as_deref(), query.interactive)?;
     let (found, mut file) = run_blocking(move || {
-        subscribers::read(&bytes, &columns, &hall.map, &offer.package.definition.prices)
+        let series = &offer.package.definition;
+        subscribers::read_with_options(&bytes, &choices, &hall.map, &series.name, &series.prices)
             .map_err(|detail| Problem::invalid("", &detail))
     })
     .await?;

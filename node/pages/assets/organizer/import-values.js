@@ -1,4 +1,4 @@
-/** Lists a ticket file's distinct performances, statuses and products, and collects the seller's targets for them. */
+/** Lists a file's distinct values, such as its statuses, and collects the seller's targets for them. */
 
 import { make } from "../elements.js";
 import { word } from "./import-form.js";
@@ -7,6 +7,8 @@ import { word } from "./import-form.js";
 
 /** Further drop-downs get their options on first use, because a season can have thousands of performances. */
 const FILLED_SELECTS = 50;
+/** The kinds whose targets are keywords, which the page translates. */
+const KEYWORD_KINDS = ["price", "expiry", "date_order"];
 const container = document.getElementById("import-values");
 const performances = /** @type {HTMLSelectElement} */ (document.getElementById("import-performance"));
 /** The seller's targets by kind and value. @type {Record<string, Record<string, string>>} */
@@ -30,7 +32,7 @@ export function showValues(values) {
     return make("section", { class: "card stack" },
       make("h2", {}, word(`values-${kind}`)),
       kind === "status" ? make("p", { class: "hint" }, word("status-hint")) : null,
-      ...members.map(valueField));
+      ...members.map(kind === "visit_value" ? amountField : valueField));
   });
   container.replaceChildren(...groups);
   container.hidden = groups.length === 0;
@@ -38,7 +40,7 @@ export function showValues(values) {
 
 /** @param {Value} item @param {number} position */
 function valueField(item, position) {
-  const { kind, value, rows, target } = item;
+  const { kind, value, target } = item;
   const isUndecided = target === undefined;
   const current = make("option", { value: target, selected: true, disabled: isUndecided }, targetLabel(item));
   const select = make("select", { class: "input", "data-kind": kind, "aria-invalid": isUndecided && "true" }, current);
@@ -53,21 +55,44 @@ function valueField(item, position) {
     chosen[kind] = { ...chosen[kind], [value]: select.value };
     select.removeAttribute("aria-invalid");
   });
+  return labeled(item, select);
+}
+
+/** @param {Value} item */
+function amountField(item) {
+  const { kind, value, target } = item;
+  const input = make("input", { class: "input", inputmode: "decimal", value: chosen[kind]?.[value], "aria-invalid": target === undefined && "true" });
+  input.addEventListener("input", () => {
+    // An empty target would leave the rows out.
+    chosen[kind] = { ...chosen[kind], [value]: input.value.trim() || undefined };
+    input.removeAttribute("aria-invalid");
+  });
+  return labeled(item, input);
+}
+
+/** @param {Value} item @param {Element} control */
+function labeled({ value, rows }, control) {
   const label = `${value || word("no-column")} (${word("rows")}: ${rows.toLocaleString(document.documentElement.lang)})`;
-  return make("label", { class: "field" }, make("span", { class: "label" }, label), select);
+  return make("label", { class: "field" }, make("span", { class: "label" }, label), control);
 }
 
 /** @param {Value} item */
 function targetLabel({ kind, target, labels }) {
   if (target === undefined) return word("choose");
   if (target === "") return word("leave-out");
-  return kind === "status" ? word("as-valid") : labels.join(", ");
+  return labels.map((label) => choiceLabel(kind, label)).join(", ");
+}
+
+/** @param {string} kind @param {string} choice */
+function choiceLabel(kind, choice) {
+  if (kind === "status" || kind === "series") return word("as-valid");
+  return KEYWORD_KINDS.includes(kind) ? word(`target-${choice}`) : choice;
 }
 
 /** @param {Value} item */
 function options({ kind, choices }) {
   const targets = kind === "performance"
     ? Array.from(performances.options).slice(1).map(({ text, value }) => new Option(text, value))
-    : choices.map((choice) => new Option(kind === "status" ? word("as-valid") : choice, choice));
+    : choices.map((choice) => new Option(choiceLabel(kind, choice), choice));
   return [new Option(word("leave-out"), ""), ...targets];
 }

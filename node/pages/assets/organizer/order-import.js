@@ -3,6 +3,7 @@
 import { call } from "../api.js";
 import { make } from "../elements.js";
 import { chooser, form, formParams, noteList, notice, output, run, section, word } from "./import-form.js";
+import { differenceTable, formatAmount, sampleTable, selects, showUnusedColumns } from "./import-preview.js";
 import { chosenValues, resetValues, showValues } from "./import-values.js";
 
 /**
@@ -11,6 +12,8 @@ import { chosenValues, resetValues, showValues } from "./import-values.js";
  *   tickets: Record<string, number>, amounts: {currency: string, decimal: string}[],
  *   values: import("./import-values.js").Value[], undecided_rows: number, over_allowance: number,
  *   unlisted?: {count: number, tickets: {order_id: string, reference: string, barcode: string}[]},
+ *   sample: import("./import-preview.js").Sample[], unused_columns: import("./import-preview.js").UnusedColumn[],
+ *   corrections?: {updated: number, updatable: number, kept: number, differences: import("./import-preview.js").Difference[]},
  *   errors: Note[], error_count: number, not_emailed: number, notes: Note[]}} Result
  * @typedef {{id: string, name: string, created_at: string, status: string, tickets: number, kept_orders: number}} Import
  * @typedef {{file: Blob, params: Record<string, string>}} Upload
@@ -18,14 +21,16 @@ import { chosenValues, resetValues, showValues } from "./import-values.js";
 
 const API = form.dataset.api;
 /** The fields that are shown even if the file has no column for them. */
-const MAIN_FIELDS = ["order", "barcode", "status", "row", "seat", "price", "email", "name"];
+const MAIN_FIELDS = ["order", "barcode", "status", "row", "seat", "price", "email", "name", "code", "pin", "balance", "expires", "visits"];
 const language = document.documentElement.lang;
 const mapping = /** @type {HTMLDetailsElement} */ (document.getElementById("import-columns"));
-const selects = Array.from(mapping.querySelectorAll("select"));
 const allFields = document.getElementById("import-all-fields");
 const importList = document.getElementById("import-list");
 
-chooser.addEventListener("input", () => (mapping.hidden = true));
+chooser.addEventListener("input", () => {
+  mapping.hidden = true;
+  showUnusedColumns([], [], false);
+});
 for (const input of [chooser, ...Array.from(form.querySelectorAll("[name=performance]"))]) input.addEventListener("input", resetValues);
 allFields.querySelector("button").addEventListener("click", showAllFields);
 form.addEventListener("submit", (event) => {
@@ -45,21 +50,42 @@ async function preview() {
   const columns = Object.fromEntries(selects.map((select) => [select.dataset.field, select.value]));
   if (!mapping.hidden) params.columns = JSON.stringify(columns);
   params.values = chosenValues();
+  params.interactive = "true";
   const upload = { file, params };
   try {
     const result = await send(upload, { dry_run: "true" });
     showMapping(result);
+    showUnusedColumns(result.unused_columns, result.header, !result.source);
     showValues(result.values);
     // Skipping undecided rows would put their seats on sale, so the page does not offer the import yet.
     if (result.undecided_rows > 0) return [warning("undecided", result.undecided_rows), ...render("previewed", result)];
-    const hasErrors = result.error_count > 0;
-    const onclick = () => run(() => apply(upload, result));
-    const label = word(hasErrors ? "apply-valid" : "apply");
-    const button = make("button", { class: hasErrors ? "button quiet" : "button", "data-testid": "import-apply", onclick }, label);
-    return [...render("previewed", result), ...(result.complete ? [] : [make("div", {}, button)])];
+    return [...render("previewed", result), ...confirmation(upload, result)];
   } catch (error) {
     return [notice(error.status === 413 ? word("too-large") : error.title, explain(error))];
   }
+}
+
+/** Returns the buttons that start the import, if it would change anything. @param {Upload} upload @param {Result} result */
+function confirmation(upload, result) {
+  const hasErrors = result.error_count > 0;
+  const buttons = [
+    !result.complete && make("button", { class: hasErrors ? "button quiet" : "button", "data-testid": "import-apply" },
+      word(hasErrors ? "apply-valid" : "apply")),
+    result.corrections?.updatable > 0 && make("button", { class: "button quiet", value: "true", "data-testid": "import-update" },
+      hasErrors ? `${word("apply-update")} (${word("apply-valid")})` : word("apply-update")),
+  ].filter(Boolean);
+  if (buttons.length === 0) return [];
+  const ignored = `${word("unused-confirm")}: ${result.unused_columns.map(({ name }) => name).join(", ")}`;
+  // A recognized export has dozens of columns, none of which changes the meaning of a row.
+  const agreement = result.source
+    ? make("p", { class: "small soft" }, ignored)
+    : make("label", { class: "choice" }, make("input", { type: "checkbox", required: true, "data-testid": "import-ignore" }), make("span", {}, ignored));
+  const onsubmit = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    const update = event.submitter?.getAttribute("value");
+    run(() => apply(update ? { ...upload, params: { ...upload.params, update } } : upload, result));
+  };
+  return [make("form", { class: "stack", onsubmit }, result.unused_columns.length > 0 ? agreement : null, make("div", { class: "row" }, ...buttons))];
 }
 
 /** Sends the file until all of it is imported. @param {Upload} upload @param {Result} previewed */
@@ -68,9 +94,11 @@ async function apply(upload, previewed) {
   output.replaceChildren(make("p", { role: "status" }, word("progress")), progress);
   try {
     // Once the import has begun, a seat that is sold meanwhile must not stop it.
-    for (let skipsErrors = previewed.error_count > 0, notEmailed = 0; ; skipsErrors = true) {
+    for (let skipsErrors = previewed.error_count > 0, notEmailed = 0, updated = 0; ; skipsErrors = true) {
       const result = await send(upload, { skip_errors: String(skipsErrors) });
       notEmailed += result.not_emailed;
+      updated += result.corrections?.updated ?? 0;
+      result.tickets.updated = updated;
       result.unlisted ??= previewed.unlisted;
       if (result.complete) return [...render("done", result), ...(notEmailed > 0 ? [notice(counted("not-emailed", notEmailed))] : [])];
       progress.setAttribute("value", String(result.tickets.imported));
@@ -86,7 +114,7 @@ async function apply(upload, previewed) {
 async function send({ file, params }, more) {
   const result = await call("POST", `${API}?${new URLSearchParams({ ...params, ...more })}`, file);
   // Imports of anything but tickets return fewer members.
-  return { tickets: result.counts, amounts: [], values: [], not_emailed: 0, ...result };
+  return { tickets: result.counts, not_emailed: 0, ...result };
 }
 
 /** @param {Result} result */
@@ -107,19 +135,24 @@ function showAllFields() {
 }
 
 /** @param {string} heading @param {Result} result @returns {Node[]} */
-function render(heading, { source, tickets, amounts, errors, error_count: errorCount, notes, unlisted, over_allowance: overAllowance }) {
-  const counts = Object.entries(tickets).filter(([, count]) => count > 0);
-  const totals = amounts.map(({ currency, decimal }) => Number(decimal).toLocaleString(language, { style: "currency", currency }));
+function render(heading, result) {
+  const { source, tickets, amounts, errors, error_count: errorCount, notes, unlisted, over_allowance: overAllowance, corrections } = result;
+  const sample = heading === "previewed" ? result.sample.filter(({ line }) => !errors.some((error) => error.line === line)) : [];
+  const counts = Object.entries({ ...tickets, updatable: corrections?.updatable }).filter(([, count]) => count > 0);
+  const totals = amounts.map(formatAmount);
   return [
     make("h2", {}, word(heading)),
     source && make("p", {}, `${word("recognized")}: ${source}`),
     make("p", { class: "row" }, ...counts.map(([name, count]) => make("span", { class: "tag" }, counted(name, count)))),
     totals.length > 0 && make("p", {}, `${word("amount")}: ${totals.join(" + ")}`),
+    ...sampleTable(sample),
+    corrections?.kept > 0 && warning("not-updatable", corrections.kept),
+    ...differenceTable(corrections?.differences ?? []),
     unlisted?.count > 0 && warning("missing", unlisted.count, ...unlisted.tickets.map(ticketLink)),
     overAllowance > 0 && warning("over-allowance", overAllowance),
     errorCount > 0 && notice(counted("errors", errorCount), noteList(errors)),
     errorCount > errors.length && make("p", {}, word("first-errors")),
-    // Notes without a line repeat the two warnings above in English.
+    // Notes without a line repeat in English what the page already shows.
     ...section("notes", noteList(notes.filter(({ line }) => line))),
   ].filter(Boolean);
 }

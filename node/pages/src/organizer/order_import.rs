@@ -18,7 +18,10 @@ const OFFERED_PERFORMANCES: usize = 1_000;
 const SCRIPT_TEXTS: &str = "no-column recognized new imported checked_in canceled skipped amount errors first-errors \
     apply apply-valid progress interrupted empty undo undo-confirm undone kept touched not-emailed rows choose leave-out \
     as-valid status-hint values-performance values-status values-product values-add_on values-area undecided \
-    undecided-hint missing missing-hint over-allowance over-allowance-hint";
+    undecided-hint missing missing-hint over-allowance over-allowance-hint values-section values-price values-series \
+    values-expiry values-date_order values-visit_value target-per_ticket target-per_row target-never target-day_first \
+    target-month_first sample unused unused-hint unused-confirm not-imported example differences card card-unused \
+    card-used difference balance-now balance-in-file updated updatable not-updatable not-updatable-hint apply-update";
 
 #[derive(Template)]
 #[template(path = "organizer/order_import.html")]

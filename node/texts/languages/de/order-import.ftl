@@ -2,7 +2,7 @@
 
 order-import-title = Verkaufte Tickets importieren
 order-import-lead = Laden Sie die Tickets hoch, die Sie mit pretix, Eventbrite oder einem anderen System verkauft haben. Deren Barcodes gelten am Einlass weiter. Legen Sie zuerst die Vorstellungen an.
-order-import-limits = CSV oder Excel (.xlsx) mit einer Zeile pro Ticket, bis zu { $max } Zeilen und { $size } MB Text.
+order-import-limits = CSV oder Excel (.xlsx) mit einer Zeile pro Ticket oder Gruppe, bis zu { $max } Zeilen und { $size } MB Text.
 order-import-performance = Vorstellung
 order-import-unlisted = Die Vorstellung steht nicht in der Liste
 order-import-columns = Spalten der Datei
@@ -78,3 +78,18 @@ order-import-field-billing-name = Name auf der Rechnung
 order-import-field-first-name = Vorname
 order-import-field-last-name = Nachname
 order-import-field-consent = Einwilligung in Werbung
+order-import-field-phone = Telefonnummer
+order-import-field-address = Postanschrift
+order-import-field-postal-code = Postleitzahl
+order-import-field-city = Ort
+order-import-field-note = Interne Notiz
+order-import-values-section = Bereiche, die der Saal nicht hat
+order-import-values-price = Preis einer Zeile mit mehreren Tickets
+order-import-target-per-ticket = Der Preis jedes Tickets
+order-import-target-per-row = Die Summe für die Tickets der Zeile
+order-import-sample = Die ersten Zeilen, wie sie importiert werden
+order-import-unused = Spalten, die nicht importiert werden
+order-import-unused-hint = Diese Spalten enthalten Werte. Ändert eine die Bedeutung ihrer Zeile, wählen Sie ein Feld dafür und öffnen Sie die Vorschau erneut.
+order-import-unused-confirm = Ohne diese Spalten importieren
+order-import-not-imported = Nicht importieren
+order-import-example = zum Beispiel

@@ -117,8 +117,15 @@ renewals-done-end = Die Verlängerung ist beendet.
 
 subscriber-import-title = Abonnenten importieren
 subscriber-import-lead = Ihre Plätze werden bis zur Frist freigehalten. Jede Zeile braucht einen Platz und einen Namen oder eine E-Mail-Adresse. Einladungen haben die Sprache dieser Seite.
-subscriber-import-limits = CSV oder Excel (.xlsx) mit einer Zeile pro Platz, bis zu { $max } Zeilen und { $size } MB Text.
+subscriber-import-limits = CSV oder Excel (.xlsx) mit einer Zeile pro Platz oder Abonnent, bis zu { $max } Zeilen und { $size } MB Text.
 subscriber-import-new = Neue Abonnenten
 subscriber-import-imported = Importierte Abonnenten
 subscriber-import-apply = Abonnenten importieren
 subscriber-import-interrupted = Der Import wurde unterbrochen. Importieren Sie dieselbe Datei erneut, um fortzufahren. Kein Abonnent wird doppelt angelegt.
+subscriber-import-as-valid = In diese Reihe importieren
+subscriber-import-status-hint = Lassen Sie frühere Abonnenten aus. Deren Plätze werden nicht freigehalten.
+subscriber-import-values-series = Reihen in der Datei
+subscriber-import-values-product = Ticketarten
+subscriber-import-field-status = Status
+subscriber-import-field-series = Abo-Reihe
+subscriber-import-field-customer-no = Kundennummer

@@ -2,7 +2,7 @@
 
 order-import-title = Import sold tickets
 order-import-lead = Upload the tickets that you sold with pretix, Eventbrite or another system. Their barcodes keep working at the door. Create the performances first.
-order-import-limits = CSV or Excel (.xlsx) with one row per ticket, up to { $max } rows and { $size } MB of text.
+order-import-limits = CSV or Excel (.xlsx) with one row per ticket or party, up to { $max } rows and { $size } MB of text.
 order-import-performance = Performance
 order-import-unlisted = The performance is not in the list
 order-import-columns = Columns of the file
@@ -78,3 +78,18 @@ order-import-field-billing-name = Billing name
 order-import-field-first-name = First name
 order-import-field-last-name = Last name
 order-import-field-consent = Marketing consent
+order-import-field-phone = Phone number
+order-import-field-address = Postal address
+order-import-field-postal-code = Postal code
+order-import-field-city = City
+order-import-field-note = Staff note
+order-import-values-section = Sections that the hall does not have
+order-import-values-price = Price of a row with several tickets
+order-import-target-per-ticket = The price of each ticket
+order-import-target-per-row = The total for the row’s tickets
+order-import-sample = The first rows, as they will be imported
+order-import-unused = Columns that are not imported
+order-import-unused-hint = These columns have values. If one changes the meaning of its row, choose a field for it and preview again.
+order-import-unused-confirm = Import without these columns
+order-import-not-imported = Do not import
+order-import-example = for example

@@ -117,8 +117,15 @@ renewals-done-end = The renewal period has ended.
 
 subscriber-import-title = Import subscribers
 subscriber-import-lead = Their seats are kept until the renewal deadline. Each row needs a seat, and a name or an e-mail address. Invitations use the language of this page.
-subscriber-import-limits = CSV or Excel (.xlsx) with one row per seat, up to { $max } rows and { $size } MB of text.
+subscriber-import-limits = CSV or Excel (.xlsx) with one row per seat or subscriber, up to { $max } rows and { $size } MB of text.
 subscriber-import-new = New subscribers
 subscriber-import-imported = Imported subscribers
 subscriber-import-apply = Import the subscribers
 subscriber-import-interrupted = The import was interrupted. To continue, import the same file again. No subscriber is added twice.
+subscriber-import-as-valid = Import into this series
+subscriber-import-status-hint = Leave out former subscribers. Their seats are not kept.
+subscriber-import-values-series = Series in the file
+subscriber-import-values-product = Ticket types
+subscriber-import-field-status = Status
+subscriber-import-field-series = Series
+subscriber-import-field-customer-no = Customer number

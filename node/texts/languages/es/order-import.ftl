@@ -2,7 +2,7 @@
 
 order-import-title = Importar entradas vendidas
 order-import-lead = Suba las entradas que vendió con pretix, Eventbrite u otro sistema. Sus códigos de barras siguen siendo válidos en la puerta. Cree primero las funciones.
-order-import-limits = CSV o Excel (.xlsx) con una fila por entrada, hasta { $max } filas y { $size } MB de texto.
+order-import-limits = CSV o Excel (.xlsx) con una fila por entrada o grupo, hasta { $max } filas y { $size } MB de texto.
 order-import-performance = Función
 order-import-unlisted = La función no está en la lista
 order-import-columns = Columnas del archivo
@@ -78,3 +78,18 @@ order-import-field-billing-name = Nombre de facturación
 order-import-field-first-name = Nombre
 order-import-field-last-name = Apellidos
 order-import-field-consent = Consentimiento publicitario
+order-import-field-phone = Teléfono
+order-import-field-address = Dirección postal
+order-import-field-postal-code = Código postal
+order-import-field-city = Localidad
+order-import-field-note = Nota interna
+order-import-values-section = Secciones que la sala no tiene
+order-import-values-price = Precio de una fila con varias entradas
+order-import-target-per-ticket = El precio de cada entrada
+order-import-target-per-row = El total de las entradas de la fila
+order-import-sample = Las primeras filas, tal como se importarán
+order-import-unused = Columnas que no se importan
+order-import-unused-hint = Estas columnas tienen valores. Si alguna cambia el significado de su fila, elija un campo para ella y repita la vista previa.
+order-import-unused-confirm = Importar sin estas columnas
+order-import-not-imported = No importar
+order-import-example = por ejemplo

@@ -117,8 +117,15 @@ renewals-done-end = El periodo de renovación ha terminado.
 
 subscriber-import-title = Importar abonados
 subscriber-import-lead = Sus butacas se guardan hasta el plazo de renovación. Cada fila necesita una butaca y un nombre o un correo. Las invitaciones usan el idioma de esta página.
-subscriber-import-limits = CSV o Excel (.xlsx) con una fila por butaca, hasta { $max } filas y { $size } MB de texto.
+subscriber-import-limits = CSV o Excel (.xlsx) con una fila por butaca o abonado, hasta { $max } filas y { $size } MB de texto.
 subscriber-import-new = Abonados nuevos
 subscriber-import-imported = Abonados importados
 subscriber-import-apply = Importar los abonados
 subscriber-import-interrupted = La importación se interrumpió. Para continuar, importe de nuevo el mismo archivo. Ningún abonado se añade dos veces.
+subscriber-import-as-valid = Importar en esta serie
+subscriber-import-status-hint = Omita a los antiguos abonados. Sus butacas no se guardan.
+subscriber-import-values-series = Series del archivo
+subscriber-import-values-product = Tipos de entrada
+subscriber-import-field-status = Estado
+subscriber-import-field-series = Serie
+subscriber-import-field-customer-no = Número de cliente

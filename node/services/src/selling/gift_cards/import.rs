@@ -61,48 +61,54 @@ impl VenueCards {
         let mut result = CardImport::default();
         let mut added = Vec::new();
         let mut updated = Vec::new();
-        for (number, batch) in rows.chunks(MAX_CARDS_PER_IMPORT).enumerate() {
-            let is_first = added.is_empty() && updated.is_empty();
-            let may_write = deadline.is_some_and(|deadline| is_first || Instant::now() < deadline);
-            let mut new = Vec::new();
-            let mut updates = Vec::new();
-            let comparisons = self.compare(context, batch).await?;
-            for (index, comparison) in (number * MAX_CARDS_PER_IMPORT..).zip(comparisons) {
-                let has_balance = rows[index].terms.amount != 0;
-                if let CardComparison::Differs(difference) = comparison {
-                    let is_due = may_write && should_update && difference.can_update;
-                    let list = if is_due { &mut updates } else { &mut result.differences };
-                    list.push((index, *difference));
-                } else if has_balance && comparison == CardComparison::New {
-                    new.push(rows[index].clone());
-                } else if has_balance && comparison == CardComparison::Taken {
-                    result.taken.push(index);
+        // Earlier batches must be audited even if a later one fails.
+        let outcome = async {
+            for (number, batch) in rows.chunks(MAX_CARDS_PER_IMPORT).enumerate() {
+                let is_first = added.is_empty() && updated.is_empty();
+                let may_write = deadline.is_some_and(|deadline| is_first || Instant::now() < deadline);
+                let mut new = Vec::new();
+                let mut updates = Vec::new();
+                let comparisons = self.compare(context, batch).await?;
+                for (index, comparison) in (number * MAX_CARDS_PER_IMPORT..).zip(comparisons) {
+                    let has_balance = rows[index].terms.amount != 0;
+                    if let CardComparison::Differs(difference) = comparison {
+                        let is_due = may_write && should_update && difference.can_update;
+                        let list = if is_due { &mut updates } else { &mut result.differences };
+                        list.push((index, *difference));
+                    } else if has_balance && comparison == CardComparison::New {
+                        new.push(rows[index].clone());
+                    } else if has_balance && comparison == CardComparison::Taken {
+                        result.taken.push(index);
+                    }
                 }
-            }
-            if !updates.is_empty() {
-                let action =
-                    CardAction::Reimport(updates.iter().map(|update| rows[update.0].clone()).collect());
-                let applied = self.submit_rows(context, action).await?;
-                for ((index, mut difference), is_applied) in updates.into_iter().zip(applied) {
-                    if is_applied {
-                        let amount = rows[index].terms.amount - difference.card.balance;
-                        updated.push(Money { amount, currency: difference.card.currency });
-                    } else {
-                        // The card was used since the comparison.
-                        difference.can_update = false;
-                        result.differences.push((index, difference));
+                if !updates.is_empty() {
+                    let action =
+                        CardAction::Reimport(updates.iter().map(|update| rows[update.0].clone()).collect());
+                    let applied = self.submit_rows(context, action).await?;
+                    for ((index, mut difference), is_applied) in updates.into_iter().zip(applied) {
+                        if is_applied {
+                            let amount = rows[index].terms.amount - difference.card.balance;
+                            updated.push(Money { amount, currency: difference.card.currency });
+                        } else {
+                            // The card was used since the comparison.
+                            difference.can_update = false;
+                            result.differences.push((index, difference));
+                        }
+                    }
+                }
+                if !may_write {
+                    result.new += new.len();
+                } else if !new.is_empty() {
+                    let applied = self.submit_rows(context, CardAction::Import(new.clone())).await?;
+                    for (row, _is_applied) in new.iter().zip(applied).filter(|(_row, is_applied)| *is_applied)
+                    {
+                        added.push(Money { amount: row.terms.amount, currency: row.terms.currency });
                     }
                 }
             }
-            if !may_write {
-                result.new += new.len();
-            } else if !new.is_empty() {
-                let applied = self.submit_rows(context, CardAction::Import(new.clone())).await?;
-                for (row, _is_applied) in new.iter().zip(applied).filter(|(_row, is_applied)| *is_applied) {
-                    added.push(Money { amount: row.terms.amount, currency: row.terms.currency });
-                }
-            }
+            Ok::<(), Problem>(())
         }
+        .await;
         self.note_sums("cards imported", &added);
         if !updated.is_empty() {
             let detail =
@@ -110,7 +116,7 @@ impl VenueCards {
             audit_notes::note_change(Some(self.seller), detail);
         }
         result.updated = updated.len();
-        Ok(result)
+        outcome.map(|()| result)
     }
 
     /// A leader of an older version reports only whether each code is known.

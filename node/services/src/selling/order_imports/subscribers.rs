@@ -40,9 +40,13 @@ pub async fn import_subscriber_file(
     }
     let mut report = report;
     let mut new = Vec::new();
+    let mut ids = BTreeSet::new();
     for (line, mut subscriber) in subscribers {
         if let Err(refusal) = subscriber.check() {
             report.add_error(line, "name", refusal.to_string());
+        } else if !ids.insert(subscriber.renewal_id(id)) {
+            let detail = "another subscriber has the same name, e-mail address and standing tickets";
+            report.add_error(line, "name", detail.to_owned());
         } else if known.binary_search_by_key(&subscriber.renewal_id(id), |renewal| renewal.id).is_ok() {
             report.tickets.imported += 1;
         } else if subscriber.seats.iter().any(|seat| kept.contains(&seat.0)) {
