@@ -169,6 +169,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::CustomerCandidates(_)
             | ExtendedQuery::CustomerOrders(_)
             | ExtendedQuery::CustomerTotals(_)
+            | ExtendedQuery::Contacts(_)
             | ExtendedQuery::SessionCredential(_)
             | ExtendedQuery::ClerkOffices(_)
             | ExtendedQuery::DiscardedChanges(_)

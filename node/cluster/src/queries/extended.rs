@@ -72,6 +72,7 @@ extended_queries! {
     Extras(super::extras::IndexedExtras),
     CustomerCandidates(crate::reports::customer_list::IndexedCandidates),
     CustomerOrders(super::customers::IndexedCustomerOrders),
+    Contacts(super::contacts::IndexedContacts),
     CustomerTotals(super::customers::IndexedCustomerTotals),
     SessionCredential(super::accounts::SessionCredentialQuery),
     ClerkOffices(super::branches::ClerkOfficesQuery),

@@ -14,6 +14,7 @@ pub mod branches;
 pub mod campaigns;
 pub mod card_sales;
 pub mod cards;
+pub mod contacts;
 pub mod customers;
 pub mod dashboard;
 pub mod debts;

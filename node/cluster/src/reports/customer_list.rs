@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::FatalError;
+use marquee_ledger::contact::ContactDetails;
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::customers::is_purchase;
 use marquee_state::sales_index::views::orders::{OrderList, Recency, split_recency};
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use super::keywords::Keywords;
 use super::name_search::NameSearch;
+use crate::queries::contacts::{ContactsQuery, CustomerRecords};
 use crate::queries::customers::{Customer, CustomerCursor, CustomerReader, cursor_position};
 use crate::queries::indexed::{Gaps, IndexQuery, Indexed, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
@@ -139,6 +141,15 @@ impl CustomerScan {
     /// out, because they would move their buyers to a part of the list that has been read.
     pub async fn next_batch(&mut self) -> Option<Vec<Customer>> {
         if self.is_finished { None } else { Some(self.read_batch(BATCH_CANDIDATES_MAX).await) }
+    }
+
+    /// Returns the newest contact details of each customer.
+    #[compile_once]
+    pub async fn contacts(&mut self, customers: &[Customer]) -> Vec<ContactDetails> {
+        let query = ContactsQuery::new(customers.iter().map(|customer| customer.email.clone()).collect());
+        let (found, gaps) = self.replica.customer_records(&self.selection, query).await;
+        self.add_gaps(gaps);
+        found.iter().map(CustomerRecords::contact).collect()
     }
 
     /// Returns the sales that the batches so far do not cover.

@@ -39,6 +39,7 @@ use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::OrderRenderer;
 use crate::selling::bookings::body::OrderBody;
+use crate::selling::contacts::ContactBody;
 use crate::selling::packages::bodies::RenewalBody;
 use crate::selling::tickets::{TicketDetailsBody, render_received_tickets};
 use crate::support::ExportedConversation;
@@ -86,6 +87,10 @@ pub(crate) struct AccountExport {
     renewals: Vec<RenewalBody>,
     /// False if a venue could not be searched for renewals; repeat the export later.
     has_all_renewals: bool,
+    /// The phone numbers, postal addresses and notes that sellers store. Empty until your e-mail address is confirmed.
+    customer_details: Vec<ContactBody>,
+    /// False if a venue could not be searched for such details; repeat the export later.
+    has_all_customer_details: bool,
     /// Orders with their tickets and payments.
     /// This field and the following ones come last so that they can be streamed.
     bookings: Vec<OrderBody>,
@@ -268,6 +273,7 @@ fn render_account_data(app: &App, by: &VerifiedClaims, data: AccountData) -> Res
         let date = package.definition.performances.iter().find_map(|id| catalog.performance_or_draft(*id));
         RenewalBody::new(renewal, date.map(|date| SeatIdPrefix::new(date.hall, date.seat_map_version)))
     });
+    let details = data.customer.entries.into_iter().map(|(_record, contact)| contact);
     Ok(AccountExport {
         exported_at: format_timestamp(app.now_ms()),
         account: account_body(&data.account),
@@ -304,6 +310,8 @@ fn render_account_data(app: &App, by: &VerifiedClaims, data: AccountData) -> Res
             })
             .collect(),
         renewals: renewals.collect(),
+        customer_details: details.filter(|contact| !contact.is_blank()).map(ContactBody::from).collect(),
+        has_all_customer_details: data.customer_gaps.is_empty(),
         has_all_renewals: data.subscriber.unavailable.is_empty(),
         bookings,
         tickets: Vec::new(),

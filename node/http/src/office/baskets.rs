@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 use super::fields::{TEXT_CHARS_MAX, validate_required_line};
 use super::quotes::exchanged_order;
 use super::tills::{ReturnForm, SaleForm, TillContext, till_buyer};
+use crate::selling::contacts::ContactDetailsForm;
 use crate::{Problem, kinds};
 
 /// A trade that gets one receipt for each booking. Only a venue's own box office accepts it.
@@ -43,7 +44,7 @@ pub(super) struct TillCardExchangeForm {
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct TillBasketSaleForm {
-    /// Tickets at their usual prices. Their `name` and `email` are ignored. A promo code must apply to at least one.
+    /// Tickets at their usual prices. Their `name`, `email` and `contact` are ignored. A promo code must apply to at least one.
     #[serde(default)]
     tickets: Vec<SaleForm>,
     /// Complete sets of packages.
@@ -59,6 +60,9 @@ pub(super) struct TillBasketSaleForm {
     name: Option<String>,
     /// E-mail address that receives the tickets.
     email: Option<String>,
+    /// The customer's details. They need a name, an e-mail address, a reservation or a renewal.
+    #[serde(default)]
+    contact: ContactDetailsForm,
 }
 
 /// One set of a package.
@@ -160,6 +164,7 @@ impl TillBasketSaleForm {
         }
         basket.cards = paying_cards(at, &self.gift_cards)?;
         basket.buyer = till_buyer(app, self.name.as_deref(), self.email.as_deref(), *texts)?;
+        basket.contact = self.contact.to_input()?;
         basket.seller = app.selling.seller_name();
         Ok(basket)
     }

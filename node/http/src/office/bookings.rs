@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::member::OfficeRole;
 use marquee_ledger::office::till::{DoorNote, Reservation};
@@ -20,10 +21,12 @@ use marquee_services::office::tills::Clerk;
 use marquee_services::office::{door, read_ledger};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::remote_records::RemoteRecords;
+use marquee_state::organizations::Resource;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::customers::contact_for_clerk;
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::phone_orders::LinkedReservation;
@@ -35,6 +38,7 @@ use crate::extract::{Id, IdempotencyKey, Json, Pagination, Query, encode_cursor}
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::validate_line;
+use crate::selling::contacts::{ContactBody, ContactDetailsForm};
 use crate::selling::purchase_details::PurchaseDetails;
 use crate::selling::purchase_summary::PurchaseSummary;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
@@ -105,6 +109,12 @@ pub(super) struct OfficeBooking {
     /// The refunds beyond `owed` that a till's settlement pays out, in minor units. Returned with `purchase`.
     #[serde(skip_serializing_if = "Option::is_none")]
     owed_at_till: Option<i64>,
+    /// The buyer's e-mail address; may be empty. Returned with `purchase`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    email: Option<String>,
+    /// The buyer's newest contact details at the venue. Returned with `purchase`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    contact: Option<ContactBody>,
 }
 
 /// A ticket as shown to box office staff.
@@ -157,6 +167,9 @@ pub(super) struct ReservationBody {
     name: String,
     /// Phone number; may be empty.
     phone: String,
+    /// The details that were entered with the reservation. Omitted for door staff.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    contact: Option<ContactBody>,
     /// The recipient of the payment link, or null if the reservation has none.
     email: Option<String>,
     /// Time at which the seats go back on sale.
@@ -240,6 +253,9 @@ struct ReservationForm {
     /// Name of the customer who will collect the tickets.
     name: String,
     phone: Option<String>,
+    /// Further details of the customer. The booking that buys the seats inherits them, like `phone`.
+    #[serde(default)]
+    contact: ContactDetailsForm,
     /// Minutes before the start at which the seats go back on sale. Defaults to 30.
     until_minutes_before: Option<u32>,
 }
@@ -365,6 +381,8 @@ impl OfficeBooking {
             purchase_details: None,
             due_at_till: None,
             owed_at_till: None,
+            email: None,
+            contact: None,
         })
     }
 }
@@ -427,10 +445,19 @@ fn run_booking_search(
             booking.purchase_details = Some(OfficePurchase::new(texts, &details));
             booking.due_at_till = Some(purchase.due_at_till());
             booking.owed_at_till = Some(purchase.owed_at_till());
+            let seller = Resource::sale(order).organization(&app.replica.catalog_cache().read());
+            booking.email = Some(order.buyer.email.clone());
+            let record = CustomerRecord::Order(order.id);
+            booking.contact =
+                seller.map(|seller| contact_for_clerk(app, seller, record, &order.buyer)).transpose()?;
         }
         Ok(booking)
     });
-    let reservations = found.reservations.into_iter().map(|open| ReservationBody::new(app, open, texts));
+    let reservations = found.reservations.into_iter().map(|open| -> Result<ReservationBody, Problem> {
+        let mut reservation = ReservationBody::new(app, open, texts)?;
+        reservation.contact.take_if(|_contact| !is_counter);
+        Ok(reservation)
+    });
     Ok(BookingSearchResults {
         items: items.collect::<Result<_, _>>()?,
         reservations: reservations.collect::<Result<_, _>>()?,
@@ -495,13 +522,15 @@ impl ReservationBody {
         let (id, Reservation { name, phone, .. }, hold) = open;
         let shop = SeatResolver::for_published(app, hold.performance)?;
         let showing = app.selling.performance_details(hold.performance);
+        let contact = read_ledger(&app.replica, |ledger| ledger.reservation_contact(hold.performance, id))?;
         let link = read_ledger(&app.replica, |ledger| ledger.payment_link(hold.performance, id))?;
         let expires_at_ms = hold.expires_at_ms.max(link.as_ref().map_or(0, |link| link.expires_at_ms));
         Ok(Self {
             id,
             performance_id: hold.performance,
             name,
-            phone,
+            phone: if phone.is_empty() { contact.phone.text.clone() } else { phone },
+            contact: Some(contact.into()),
             package_name: hold
                 .pricing
                 .as_ref()
@@ -563,16 +592,26 @@ async fn create_reservation(
 ) -> Result<(StatusCode, axum::Json<ReservationBody>), Problem> {
     who.authorize(&app, performance.office(), StaffPermission::Counter)?;
     let shop = SeatResolver::for_published(&app, performance)?;
+    let contact = form.contact.to_input()?;
+    let phone = form.phone.or_else(|| contact.phone.clone()).unwrap_or_default();
     let reservation = Reservation {
         name: validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?,
-        phone: validate_line(&form.phone.unwrap_or_default(), "/phone", NAME_CHARS_MAX)?,
+        phone: validate_line(&phone, "/phone", NAME_CHARS_MAX)?,
         until_ms_before: minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
     };
     let (selection, secret) = (shop.resolve_selection(&form.selection)?, guest_tokens::new_secret(&key));
-    let made = reservations::reserve(&app.replica, key.key(), performance, selection, reservation, secret)
-        .await
-        .map_err(|not_done| shop.error_to_problem(not_done))?
-        .ok_or_else(Problem::hold_expired)?;
+    let made = reservations::reserve_for_customer(
+        &app.replica,
+        key.key(),
+        performance,
+        selection,
+        reservation,
+        secret,
+        contact,
+    )
+    .await
+    .map_err(|not_done| shop.error_to_problem(not_done))?
+    .ok_or_else(Problem::hold_expired)?;
     Ok((StatusCode::CREATED, axum::Json(ReservationBody::new(&app, made, texts)?)))
 }
 

@@ -16,6 +16,7 @@ mod baskets;
 mod bookings;
 mod branches;
 pub(crate) mod checkins;
+mod customers;
 pub mod devices;
 mod door_barcodes;
 mod door_manifest;

@@ -4,6 +4,7 @@
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use marquee_ledger::commerce::TillSettlement;
+use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
 use marquee_ledger::office::till_basket::TillBasket;
@@ -27,6 +28,7 @@ use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::bookings::{validate_contact, validate_line};
+use crate::selling::contacts::ContactDetailsForm;
 use crate::selling::selection::{SeatResolver, SeatSelectionBody};
 use crate::{App, Problem, kinds, routes, selling::guest_tokens};
 
@@ -171,7 +173,7 @@ struct TransactionForm {
     /// Takes the place of `sale` and `return`. The response is its last receipt.
     basket: Option<TillBasketForm>,
     /// Whether the sale replaces the returned tickets, one for one and for the same buyer. Only the difference is then
-    /// charged or refunded, even for a booking that was paid online. The sale's `name` and `email` are ignored.
+    /// charged or refunded, even for a booking that was paid online. The sale's `name`, `email` and `contact` are ignored.
     #[serde(default)]
     is_exchange: bool,
     tender: TenderType,
@@ -199,6 +201,9 @@ pub(super) struct SaleForm {
     name: Option<String>,
     /// E-mail address that receives the tickets and any rescheduling notice.
     email: Option<String>,
+    /// The customer's details, at a venue's own box office. They need a name, an e-mail address or a reservation.
+    #[serde(default)]
+    contact: ContactDetailsForm,
     /// A promo code in any letter case. A branch accepts only unlimited codes.
     promo_code: Option<String>,
     /// Add-ons to sell with the tickets.
@@ -288,6 +293,8 @@ pub(super) struct TillContext {
     pub(super) clerk: AuthorizedStaff,
     pub(super) key: IdempotencyKey,
     pub(super) texts: Texts,
+    /// The details to store with a sale.
+    contact: ContactInput,
 }
 
 type ReceiptResponse = Result<(StatusCode, axum::Json<TillReceiptBody>), Problem>;
@@ -309,6 +316,7 @@ impl axum::extract::FromRequestParts<App> for TillContext {
             clerk,
             key: IdempotencyKey::from_request_parts(parts, app).await?,
             texts,
+            contact: ContactInput::default(),
         })
     }
 }
@@ -333,19 +341,12 @@ impl TillContext {
     }
 
     async fn submit_operation(self, operation: Operation, shop: Option<SeatResolver>) -> ReceiptResponse {
-        let Self { app, till, clerk, key, texts } = self;
+        let Self { app, till, clerk, key, texts, contact } = self;
         let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
-        let (devices, language) = (configured_devices(&app, till), texts.language().tag());
-        let result = tills::submit_operation(
-            &app.replica,
-            key.key(),
-            till,
-            clerk,
-            operation.clone(),
-            devices,
-            language,
-        )
-        .await;
+        let job = tills::device_job(configured_devices(&app, till), texts.language().tag());
+        let result =
+            tills::submit_for_customer(&app.replica, key.key(), till, clerk, operation.clone(), job, contact)
+                .await;
         let result = result.map_err(|error| match &shop {
             Some(shop) => shop.error_to_problem(error),
             None => error.into(),
@@ -449,7 +450,10 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
     params(("id" = String, Path, description = "The till's id")),
     responses((status = 201, description = "The receipt, with the booking and its codes", body = TillReceiptBody)),
 )]
-async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
+async fn record_transaction(mut at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
+    if let Some(sale) = form.sale.as_ref().filter(|_sale| !form.is_exchange) {
+        at.contact = sale.contact.to_input()?;
+    }
     let (mut sale, shop) =
         form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?.unzip();
     let note = validate_line(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
@@ -501,7 +505,7 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
     responses((status = 201, description = "The receipt", body = TillReceiptBody)),
 )]
 async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -> ReceiptResponse {
-    let TillContext { app, till, clerk, key, texts } = at;
+    let TillContext { app, till, clerk, key, texts, .. } = at;
     let tender = match form.tender {
         SettlementTender::Cash => Tender::Cash { given: form.given },
         SettlementTender::Card => Tender::Card,

@@ -10,6 +10,7 @@ pub mod checkout_input;
 pub mod comparison_job;
 #[doc(hidden)]
 mod compat;
+pub(crate) mod contacts;
 pub mod customers;
 pub mod debts;
 pub mod discarded;

@@ -1,30 +1,23 @@
-//! `/organizer/customers`: the customer list, its export, and each customer's history.
-//!
-//! A customer's page is addressed by one of their orders, which keeps e-mail addresses out of URLs and logs.
+//! `/organizer/customers`: the customer list and its export.
 
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
-use marquee_cluster::queries::customers::CustomerOrdersQuery;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::reports::customer_list::CustomerScan;
-use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
+use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
 use marquee_http::{Problem, kinds};
-use marquee_ledger::{Order, OrderId, TicketId};
+use marquee_ledger::contact::ContactDetails;
 use marquee_services::selling::reports::customers::Customer;
-use marquee_services::selling::use_cases::{self, ActingAs};
-use marquee_state::levels;
-use marquee_state::organizations::{Permission, Resource};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use super::super::web::visit::{NavItem, PageContext, PageLayout};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
-use super::purchase_rows::PurchaseRow;
 use super::search::SearchHit;
 use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use super::view_models::{Badge, Breadcrumb};
@@ -41,6 +34,9 @@ const COLUMNS: &[&str] = &[
     "last_purchase_at",
     "marketing_consent",
     "marketing_consent_at",
+    "phone",
+    "address",
+    "note",
 ];
 
 #[derive(Template)]
@@ -60,39 +56,16 @@ struct CustomersPage {
     gaps: Gaps,
 }
 
-#[derive(Template)]
-#[template(path = "organizer/customer.html")]
-struct CustomerPage {
-    frame: PageLayout,
-    trail: Vec<Breadcrumb>,
-    customer: CustomerRow,
-    /// Time at which the consent was last given or withdrawn.
-    consent_at: Option<FormattedTime>,
-    withdraw_href: Option<String>,
-    purchases: Vec<HistoryRow>,
-    next_href: Option<String>,
-    gaps: Gaps,
-}
-
-struct CustomerRow {
+pub(super) struct CustomerRow {
     href: String,
     /// The name, or else the e-mail address.
     name: String,
     email: String,
-    orders: String,
-    tickets: String,
-    spend: String,
+    pub(super) orders: String,
+    pub(super) tickets: String,
+    pub(super) spend: String,
     last_purchase: Option<FormattedTime>,
-    consent: Badge,
-}
-
-struct HistoryRow {
-    purchase: PurchaseRow,
-    tickets: usize,
-    attended: usize,
-    /// The total before refunds.
-    total: String,
-    refunded: String,
+    pub(super) consent: Badge,
 }
 
 /// The search and the filter of the list.
@@ -165,14 +138,19 @@ async fn export_batch(
     mut scan: CustomerScan,
 ) -> Result<Option<(Vec<Row>, CustomerScan)>, Problem> {
     let Some(customers) = scan.next_batch().await else { return Ok(None) };
+    let contacts = scan.contacts(&customers).await;
     if !scan.gaps().is_empty() {
         return Err(Problem::new(kinds::RESULT_INCOMPLETE));
     }
-    Ok(Some((customers.into_iter().map(|customer| export_row(&localizer, customer)).collect(), scan)))
+    let rows = customers
+        .into_iter()
+        .zip(contacts)
+        .map(|(customer, contact)| export_row(&localizer, customer, contact));
+    Ok(Some((rows.collect(), scan)))
 }
 
 /// Returns a customer's single row, so that a mailing list has no duplicates. Currencies after the first are text.
-fn export_row(localizer: &Localizer, customer: Customer) -> Row {
+fn export_row(localizer: &Localizer, customer: Customer, contact: ContactDetails) -> Row {
     let time = |at_ms: Option<u64>| at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, TimeZone::UTC));
     let first = customer.net_spend.first().copied();
     let others = format_spend(localizer, &customer, 1);
@@ -188,68 +166,22 @@ fn export_row(localizer: &Localizer, customer: Customer) -> Row {
         time(customer.last_purchase.map(|(at_ms, _order)| at_ms)),
         Cell::text(consent),
         time(customer.marketing.and_then(|choice| choice.known_at_ms())),
+        Cell::Text(contact.phone.text),
+        Cell::Text(contact.address.text),
+        Cell::Text(contact.note.text),
     ]
-}
-
-/// Shows the history of an order's buyer.
-pub(super) async fn show_customer(
-    page_context: PageContext,
-    Id(id): Id<OrderId>,
-    page: Pagination,
-) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (loaded, details) = organizer.load_order(id)?;
-    let (app, order) = (&organizer.page_context.app, &loaded.order);
-    if order.buyer.email.is_empty() {
-        return Err(Problem::not_found("order"));
-    }
-    // The order's organization may not be the one that the caller has selected.
-    let grant =
-        app.authorize(organizer.page_context.caller.caller(), Permission::ViewOrders, Resource::sale(order))?;
-    let after = page.decode_cursor()?;
-    let query = CustomerOrdersQuery::purchases(&order.buyer.email, after, PAGE_SIZE).per_purchase();
-    let (customer, purchases, mut gaps) = app.selling.customer_page(&grant, &order.buyer.email, query).await;
-    let rows = PurchaseRow::list(&organizer.page_context, &purchases.orders, &mut gaps).await?;
-    // An incomplete result may lack the order that has the consent.
-    let can_withdraw = (customer.has_consent() || !gaps.is_empty())
-        && grant.has(Permission::EditOrders)
-        && app.replica.feature_level() >= levels::ORGANIZATIONS;
-    let list = Breadcrumb::new("/organizer/customers", organizer.localizer.t("customers-title"));
-    let page = CustomerPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&organizer.localizer), list],
-        customer: CustomerRow::new(&organizer, &customer),
-        consent_at: customer
-            .marketing
-            .and_then(|choice| choice.known_at_ms())
-            .map(|at_ms| organizer.localizer.format_time(at_ms, &details.zone)),
-        withdraw_href: can_withdraw.then(|| format!("/organizer/orders/{id}/consent-withdrawal")),
-        purchases: rows
-            .into_iter()
-            .map(|row| HistoryRow::new(&organizer.localizer, &purchases.used_tickets, row))
-            .collect(),
-        next_href: purchases
-            .next
-            .and_then(encode_cursor)
-            .map(|cursor| format!("/organizer/orders/{id}/customer?cursor={cursor}")),
-        gaps,
-    };
-    organizer.page_context.render(&page)
-}
-
-/// Withdraws the marketing consent of an order's buyer, at their request.
-pub(super) async fn withdraw_consent(
-    page_context: PageContext,
-    Id(id): Id<OrderId>,
-    _posted: PostedForm<EmptyForm>,
-) -> Result<Response, Problem> {
-    use_cases::withdraw_consent(&page_context.context(), id, ActingAs::Seller).await?;
-    Ok(redirect_to(&format!("/organizer/orders/{id}/customer")))
 }
 
 pub(super) fn search_hit(organizer: &OrganizerContext, customer: &Customer) -> SearchHit {
     let row = CustomerRow::new(organizer, customer);
     SearchHit { href: row.href, title: row.name, detail: row.email }
+}
+
+/// Returns the time zone of the venue at which a customer bought last.
+pub(super) fn last_zone(organizer: &OrganizerContext, customer: &Customer) -> TimeZone {
+    let selling = &organizer.page_context.app.selling;
+    let details = customer.last_performance.and_then(|id| selling.performance_details_or_draft(id));
+    details.map_or(TimeZone::UTC, |details| details.zone)
 }
 
 /// Formats the net spend in each currency but the first `skip`.
@@ -263,7 +195,7 @@ fn format_spend(localizer: &Localizer, customer: &Customer, skip: usize) -> Stri
 }
 
 impl CustomerRow {
-    fn new(organizer: &OrganizerContext, customer: &Customer) -> Self {
+    pub(super) fn new(organizer: &OrganizerContext, customer: &Customer) -> Self {
         let localizer = &organizer.localizer;
         let (key, name, kind) = match customer.marketing.map(|choice| choice.is_granted) {
             Some(true) => ("granted", localizer.t("consent-granted"), "good"),
@@ -280,30 +212,9 @@ impl CustomerRow {
             orders: localizer.format_number(customer.orders.into()),
             tickets: localizer.format_number(customer.tickets.into()),
             spend: format_spend(localizer, customer, 0),
-            last_purchase: last.map(|(at_ms, _order)| {
-                let selling = &organizer.page_context.app.selling;
-                let details =
-                    customer.last_performance.and_then(|id| selling.performance_details_or_draft(id));
-                localizer.format_time(at_ms, &details.map_or(TimeZone::UTC, |details| details.zone))
-            }),
+            last_purchase: last
+                .map(|(at_ms, _order)| localizer.format_time(at_ms, &last_zone(organizer, customer))),
             consent: Badge { key, name, kind },
-        }
-    }
-}
-
-impl HistoryRow {
-    fn new(localizer: &Localizer, used_tickets: &[TicketId], purchase: PurchaseRow) -> Self {
-        let orders = &purchase.orders;
-        let money = |amount: fn(&Order) -> i64| {
-            localizer.format_money(orders.iter().map(amount).sum(), orders[0].currency)
-        };
-        let is_own = |ticket: &&TicketId| orders.iter().any(|order| order.id == ticket.order());
-        Self {
-            tickets: orders.iter().flat_map(Order::valid_tickets).count(),
-            attended: used_tickets.iter().filter(is_own).count(),
-            total: money(|order| order.total - order.exchanged_amount()),
-            refunded: money(Order::refunded_total),
-            purchase,
         }
     }
 }

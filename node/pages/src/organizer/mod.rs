@@ -84,6 +84,7 @@ mod change_buyer;
 mod comps;
 mod credentials;
 mod csv_exports;
+mod customer;
 mod customers;
 mod daily_summary;
 mod dashboard;
@@ -355,8 +356,11 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_CUSTOMERS, customers::list_customers)
         .route(&routes::ORGANIZER_CUSTOMERS_CSV, customers::export_customers)
         .route(&routes::ORGANIZER_CUSTOMERS_XLSX, customers::export_customers)
-        .route(&routes::ORGANIZER_CUSTOMER, customers::show_customer)
-        .route(&routes::ORGANIZER_CONSENT_WITHDRAWAL, customers::withdraw_consent)
+        .route(&routes::ORGANIZER_CUSTOMER, customer::show_customer)
+        .route(&routes::ORGANIZER_CUSTOMER_POST, customer::submit_contact)
+        .route(&routes::ORGANIZER_RENEWAL_CUSTOMER, customer::show_customer)
+        .route(&routes::ORGANIZER_RENEWAL_CUSTOMER_POST, customer::submit_contact)
+        .route(&routes::ORGANIZER_CONSENT_WITHDRAWAL, customer::withdraw_consent)
         .route(&routes::SUPPORT_ORDER, order::show_order)
         .route(&routes::SUPPORT_ORDER_BUYER, change_buyer::show_buyer_form)
         .route(&routes::SUPPORT_ORDER_BUYER_POST, change_buyer::submit_buyer_change)

@@ -9,10 +9,13 @@ use marquee_http::extract::{CanonicalUrl, Id};
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::purchase_summary::outline;
 use marquee_http::{Problem, selling::guest_tokens};
+use marquee_ledger::contact::ContactDetails;
+use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, TicketId};
 use marquee_services::office::door;
+use marquee_services::selling::contacts::read_local_contact;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::organizations::{Permission, Resource};
@@ -44,6 +47,8 @@ struct OrderPage {
     placed: FormattedTime,
     buyer: String,
     email: String,
+    /// Empty for support agents, because the details are the seller's.
+    contact: ContactDetails,
     has_account: bool,
     is_paid_at_counter: bool,
     items: Vec<ItemSection>,
@@ -131,6 +136,14 @@ pub(super) async fn show_order(
         &|_id| credentials,
         &organizer.order_path(id),
     )?;
+    let contact =
+        match organizer.page_context.context().authorize(Permission::ViewOrders, Resource::sale(order)) {
+            Ok(grant) if !organizer.is_support_agent() => {
+                let selection = app.selling.customer_selection(&grant);
+                read_local_contact(&app.replica, &selection, CustomerRecord::Order(id), &order.buyer)?
+            }
+            _support => ContactDetails::default(),
+        };
     let page = OrderPage {
         frame: organizer.order_page_layout(),
         trail: if items.len() > 1 {
@@ -146,6 +159,7 @@ pub(super) async fn show_order(
         placed: at(orders.iter().map(|other| other.placed_at_ms).fold(order.placed_at_ms, u64::min)),
         buyer: order.buyer.name.clone(),
         email: order.buyer.email.clone(),
+        contact,
         has_account: order.buyer.account.is_some(),
         is_paid_at_counter: order.is_paid_at_counter(),
         money: MoneySection::new(&organizer, &purchase, &names)?,

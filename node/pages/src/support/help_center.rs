@@ -218,7 +218,8 @@ impl BookingSummary {
         }
         let when = |at_ms| texts.format_time(at_ms, &showing.zone, now_ms);
         let has_tickets = order.valid_tickets().next().is_some();
-        let moved_from_ms = showing.performance.moved_from_ms.filter(|_from| order.whole_until_ms > 0);
+        let moved_from_ms =
+            showing.performance.moved_from_ms.filter(|_from| has_tickets && order.whole_until_ms > 0);
         Some(Self {
             id: order.id.to_string(),
             title: showing.event.facts.title.clone(),

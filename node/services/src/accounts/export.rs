@@ -1,5 +1,7 @@
 //! Reads the caller's personal data for an export. Long histories are read in batches.
 
+use marquee_cluster::queries::contacts::{ContactsQuery, CustomerRecords};
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{ConversationId, OrderId};
@@ -55,6 +57,10 @@ pub struct AccountData {
     pub phone_messages: Vec<PhoneMessage>,
     /// The season ticket renewals of a confirmed e-mail address.
     pub subscriber: SubscriberData,
+    /// The contact details that sellers store for a confirmed e-mail address.
+    pub customer: CustomerRecords,
+    /// The venues that `customer` lacks.
+    pub customer_gaps: Gaps,
     /// The first batch of bought orders.
     pub orders: OrderPage,
     /// The records of those orders that this node does not store.
@@ -77,6 +83,11 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
     } else {
         SubscriberData::default()
     };
+    // Anybody can buy under another person's e-mail address, so an order proves no right to these details.
+    let query =
+        ContactsQuery::new(Vec::from_iter(account.address.is_proved.then(|| account.email.to_string())));
+    let (mut customers, customer_gaps) =
+        replica.customer_records(&context.selling().seller_selection(None), query).await;
     let reviewed = replica.snapshot()?.accounts().reviewed_events(id, usize::MAX).map_err(Failure::from)?;
     let mut reviews = Vec::new();
     for events in reviewed.chunks(REVIEW_BATCH_SIZE) {
@@ -102,6 +113,8 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
         profile,
         phone_messages,
         subscriber,
+        customer: customers.pop().unwrap_or_default(),
+        customer_gaps,
         orders,
         records,
     })

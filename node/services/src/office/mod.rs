@@ -31,9 +31,13 @@ pub mod venue_report;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::read::Reader;
-use marquee_ledger::{Command, FatalError, OfficeId, Outcome, Request, RequestKey};
+use marquee_ledger::{
+    Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, FatalError, OfficeId, Outcome, Refusal,
+    Request, RequestKey,
+};
 use marquee_replication::Level;
 use marquee_state::levels;
 use marquee_state::partition::Partition;
@@ -41,7 +45,7 @@ use marquee_state::partition::Partition;
 #[doc(hidden)]
 pub use crate::compat::office::*;
 use crate::organizations::suspension;
-use crate::selling::SalesError;
+use crate::selling::{SalesError, unexpected_outcome};
 
 /// Executes an office action on the leader of the office's group, and returns its outcome if it has one.
 #[compile_once]
@@ -51,15 +55,36 @@ pub async fn submit_action(
     office: OfficeId,
     act: OfficeCommand,
 ) -> Result<Option<OfficeOutcome>, SalesError> {
+    submit_with_contact(replica, key, office, act, ContactInput::default()).await
+}
+
+/// Like [`submit_action`], and stores the customer's details with a sale or reservation.
+async fn submit_with_contact(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    office: OfficeId,
+    act: OfficeCommand,
+    contact: ContactInput,
+) -> Result<Option<OfficeOutcome>, SalesError> {
     let is_suspended = suspension::performance_sold_by(&act)
         .is_some_and(|performance| suspension::is_suspended(&replica.catalog_cache().read(), performance));
     if is_suspended || suspension::is_frozen_return(replica, &act)? {
         Box::pin(suspension::refuse_unless_retry(replica, key, office.partition())).await?;
     }
-    let outcome = replica
-        .submit_ledger(Request { key, command: Command::Office(office, Box::new(act)) })
-        .await?
-        .result?;
+    let command = Command::Office(office, Box::new(act));
+    let outcome = if contact.is_empty() {
+        replica.submit_ledger(Request { key, command }).await?.result?
+    } else {
+        let command = ExtendedCommand::WithContact { command: Box::new(command), contact };
+        match Box::pin(replica.submit_extended(key, command)).await?.result {
+            Ok(ExtendedOutcome::Base(outcome)) => outcome,
+            Err(ExtendedRefusal::Base(refusal)) => return Err(refusal.into()),
+            Err(ExtendedRefusal::Contact(invalid)) => {
+                return Err(Refusal::Invalid(invalid.to_string()).into());
+            }
+            other => return Err(unexpected_outcome(&other)),
+        }
+    };
     Ok(if let Outcome::Office(outcome) = outcome { Some(*outcome) } else { None })
 }
 

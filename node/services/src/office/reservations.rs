@@ -3,12 +3,13 @@
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::command::{Secret, Selection};
+use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::till::{DeskCommand, Reservation};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Hold, HoldId, OfficeId, PerformanceId, RequestKey};
 
-use super::{read_ledger, submit_action};
+use super::{read_ledger, submit_action, submit_with_contact};
 use crate::selling::{PerformanceDetails, SalesError};
 
 /// An open reservation: its id, its customer and the hold on its seats.
@@ -23,8 +24,22 @@ pub async fn reserve(
     reservation: Reservation,
     secret: Secret,
 ) -> Result<Option<OpenReservation>, SalesError> {
-    let reserve = DeskCommand::Reserve { performance, selection, reservation, secret };
-    let outcome = submit_action(replica, key, performance.office(), OfficeCommand::Desk(reserve)).await?;
+    reserve_for_customer(replica, key, performance, selection, reservation, secret, ContactInput::default())
+        .await
+}
+
+/// Like [`reserve`], and stores further details, which the order that buys the seats inherits.
+pub async fn reserve_for_customer(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    performance: PerformanceId,
+    selection: Selection,
+    reservation: Reservation,
+    secret: Secret,
+    contact: ContactInput,
+) -> Result<Option<OpenReservation>, SalesError> {
+    let reserve = OfficeCommand::Desk(DeskCommand::Reserve { performance, selection, reservation, secret });
+    let outcome = submit_with_contact(replica, key, performance.office(), reserve, contact).await?;
     let open = read_ledger(replica, |ledger| ledger.reservations(performance))?;
     Ok(open.into_iter().find(|(id, ..)| outcome == Some(OfficeOutcome::Reserved(*id))))
 }

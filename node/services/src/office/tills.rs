@@ -4,13 +4,14 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_config::{TerminalKind, TillDevices};
 use marquee_ledger::commerce::TillSettlement;
+use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions};
 use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Money, Outcome, RequestKey, TillId};
 
 use super::terminal::{self, CardResult};
-use super::{has_after_sales_rules, read_ledger, submit_action};
+use super::{has_after_sales_rules, read_ledger, submit_action, submit_with_contact};
 use crate::organizations::shares::{lacks_refund_consent, withheld_permissions};
 use crate::selling::{SalesError, unexpected_outcome};
 
@@ -43,12 +44,26 @@ pub async fn submit_operation(
     replica: &Replica,
     key: Option<RequestKey>,
     till: TillId,
-    mut clerk: Clerk,
-    mut operation: Operation,
+    clerk: Clerk,
+    operation: Operation,
     devices: Option<&TillDevices>,
     language: &str,
 ) -> Result<u64, SalesError> {
     let job = device_job(devices, language);
+    submit_for_customer(replica, key, till, clerk, operation, job, ContactInput::default()).await
+}
+
+/// Like [`submit_operation`], and stores the customer's details with a sale.
+#[compile_once]
+pub async fn submit_for_customer(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    till: TillId,
+    mut clerk: Clerk,
+    mut operation: Operation,
+    job: DeviceJob,
+    contact: ContactInput,
+) -> Result<u64, SalesError> {
     // The ledger then rejects a new operation, but still answers the retry of one that had the guest's consent.
     let withheld = withheld_permissions(replica, till.office(), &operation)?;
     clerk.permissions =
@@ -62,8 +77,8 @@ pub async fn submit_operation(
         }
     }
     let ring = TillCommand::Ring { clerk: clerk.name, operation, job, permissions: clerk.permissions };
-    let outcome =
-        submit_action(replica, key, till.office(), OfficeCommand::Till(till.number(), ring)).await?;
+    let action = OfficeCommand::Till(till.number(), ring);
+    let outcome = submit_with_contact(replica, key, till.office(), action, contact).await?;
     let Some(OfficeOutcome::Receipt(number)) = outcome else { return Err(unexpected_outcome(&outcome)) };
     Ok(number)
 }

@@ -80,6 +80,7 @@ pub(crate) fn basket_problem(refusal: ExtendedRefusal) -> Problem {
     match refusal {
         ExtendedRefusal::Base(refusal) => refusal.into(),
         ExtendedRefusal::Package(refusal) => refusal.into(),
+        ExtendedRefusal::Contact(invalid) => invalid.into(),
         ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal }) => about_hold(refusal.into(), hold),
         ExtendedRefusal::Basket(BasketRefusal::HoldCount | BasketRefusal::TooManyTickets) => basket_limit(),
         ExtendedRefusal::Basket(refusal @ BasketRefusal::SoldSeparately(_)) => {

@@ -21,6 +21,7 @@ mod code_guesses;
 pub mod codes;
 mod comps;
 pub mod consistency_check;
+pub mod contacts;
 mod debts;
 mod decline_limit;
 pub(crate) mod documents;

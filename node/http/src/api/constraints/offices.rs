@@ -1,5 +1,6 @@
 //! Constraints on box office request bodies.
 
+use marquee_ledger::contact::{MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
 use marquee_ledger::ids::{PackageId, RenewalId, TICKETS_PER_ORDER_MAX};
 use marquee_ledger::office::member::ClerkPermission;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
@@ -12,7 +13,7 @@ use serde_json::{Value, json};
 
 use super::{
     at_most, email_constraint, length_range, matching_pattern, non_blank_line, number_range, optional_line,
-    prefixed_id,
+    optional_text, prefixed_id,
 };
 use crate::office::allotments::LEAD_DAYS_RANGE;
 use crate::office::checkins::BATCH_SCANS_MAX;
@@ -36,6 +37,11 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
         ("MemberForm", json!({"permissions": permissions})),
         ("PermissionsForm", json!({"permissions": permissions})),
         ("ShiftForm", json!({"name": name})),
+        ("ContactDetailsForm", json!({"phone": optional_line(MAX_PHONE_CHARS)})),
+        (
+            "ContactDetailsForm",
+            json!({"address": optional_text(MAX_ADDRESS_CHARS), "note": optional_text(MAX_NOTE_CHARS)}),
+        ),
         ("NoteForm", json!({"note": text_or_none})),
         ("ReservationForm", json!({"name": name, "phone": name_or_none, "until_minutes_before": minutes})),
         ("PaymentLinkForm", json!({"email": email_constraint()})),

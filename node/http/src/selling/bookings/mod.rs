@@ -75,6 +75,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_PURCHASE_CANCELLATION, routes!(purchase_cancellation::cancel_purchase))
         .api_route(&routes::BOOKING_REFUNDS, routes!(refund_booking))
         .api_route(&routes::BOOKING_CONSENT_WITHDRAWAL, routes!(consent::withdraw_consent))
+        .merge(super::contacts::router(app))
         .merge(super::customers::router(app))
         .merge(debts::router(app))
         .merge(super::exchanges::router(app))

@@ -10,6 +10,8 @@ use marquee_services::selling::hall::SeatIdPrefix;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::selling::contacts::ContactBody;
+
 /// A fixed series or a choose-your-own package.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -106,6 +108,8 @@ pub(crate) struct RenewalBody {
     name: String,
     /// The subscriber's e-mail address; may be empty.
     email: String,
+    /// The contact details that are stored with the renewal.
+    contact: ContactBody,
     /// Ids of the seats, or an area's id for each standing ticket.
     seats: Vec<String>,
     /// `open`, `renewed` or `released`.
@@ -198,6 +202,7 @@ impl RenewalBody {
             booking_id,
             name: renewal.buyer.name,
             email: renewal.buyer.email,
+            contact: renewal.contact.into(),
         }
     }
 }

@@ -152,7 +152,9 @@ impl SalesService {
         Ok(())
     }
 
-    fn customer_selection(&self, grant: &Grant) -> Selection {
+    /// Selects the sales of the grant's organization at the venues that it covers.
+    #[must_use]
+    pub fn customer_selection(&self, grant: &Grant) -> Selection {
         let (owner, catalog) = (grant.organization.owner(), self.0.replica.catalog_cache().read());
         let mut selection = OrganizerScope::Of(owner).selection(&catalog);
         selection.venues.retain(|venue| grant.covers(owner, Some(*venue)));
