@@ -9,7 +9,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::campaigns::Campaign;
-use marquee_ledger::commerce::{Payment, Purchase, Seller, owed_refunds};
+use marquee_ledger::commerce::{Payment, Purchase, Seller, Tender, owed_refunds};
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::{EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
 use marquee_services::office::office_level;
@@ -36,6 +36,8 @@ pub(super) struct ExportedOrder {
     pub(super) payments: Vec<Payment>,
     /// The unpaid refunds for the order, whichever payment they draw on.
     pub(super) refunds_owed: i64,
+    /// The cash rounding of balances that a till settled after the sale.
+    pub(super) settled_rounding: i64,
     pub(super) campaign: Option<Campaign>,
 }
 
@@ -69,6 +71,7 @@ impl OrderReader {
                 used: None,
                 payments: Vec::new(),
                 refunds_owed,
+                settled_rounding: 0,
                 campaign: None,
             });
         }
@@ -78,7 +81,7 @@ impl OrderReader {
             result = add_details(&app.replica, &mut batch).await;
         }
         result?;
-        assign_shared_refunds(app, &mut batch).await?;
+        add_purchase_amounts(app, &mut batch).await?;
         Ok(Some(batch))
     }
 
@@ -109,16 +112,22 @@ impl OrderReader {
     }
 }
 
-/// Counts each unpaid refund for the order that granted it, instead of the one that has the payment.
-async fn assign_shared_refunds(app: &App, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
+/// Counts each unpaid refund for the order that granted it, instead of the one that has the payment, and reads the rounding
+/// of settlements. Only the purchase has those amounts.
+async fn add_purchase_amounts(app: &App, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
+    let has_later_cash = |exported: &ExportedOrder| exported.order.choice.method != "cash" && exported.payments.iter().any(|payment| payment.tender == Tender::Cash);
     let mut sharing: Vec<&mut ExportedOrder> =
-        batch.iter_mut().filter(|exported| exported.order.may_share_refunds()).collect();
+        batch.iter_mut().filter(|exported| exported.order.may_share_refunds() || has_later_cash(exported)).collect();
     let ids: Vec<OrderId> = sharing.iter().map(|exported| exported.order.id).collect();
     let records = RemoteRecords::fetch(&app.replica, &ids).await?;
     for exported in &mut sharing {
-        let refunds = owed_refunds(records.purchase_view(&app.selling, &exported.order)?.orders());
-        let own = refunds.iter().filter(|refund| refund.order == exported.order.id);
-        exported.refunds_owed = own.map(|refund| refund.amount).sum();
+        let view = records.purchase_view(&app.selling, &exported.order)?;
+        exported.settled_rounding = view.account().map_or(0, |account| account.cash_rounding);
+        if exported.order.may_share_refunds() {
+            let refunds = owed_refunds(view.orders());
+            let own = refunds.iter().filter(|refund| refund.order == exported.order.id);
+            exported.refunds_owed = own.map(|refund| refund.amount).sum();
+        }
     }
     Ok(())
 }
