@@ -67,6 +67,9 @@ pub struct OrderRecords {
     /// The set of a season ticket.
     #[serde(default)]
     pub package: Option<PackageSale>,
+    /// The buyer's message on the gift cards or passes that the order sold.
+    #[serde(default)]
+    pub card_message: String,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -85,13 +88,15 @@ impl OrderRecords {
         } else {
             None
         };
+        let extension = ledger.order_extension(order.id)?;
         Ok(Self {
             cancellation,
             used: ledger.used_tickets(order)?,
             is_blocked_by_staff: ledger.door_note(order)?.is_blocked,
             attendances: read_attendances(ledger, order)?,
             answer_changes: ledger.answer_changes(order.id)?,
-            package: ledger.order_extension(order.id)?.package,
+            package: extension.package,
+            card_message: extension.card_message,
             state: PurchaseView::new(order, level, || ledger.purchase_state(order.id))?.state().cloned(),
             purchase: purchase.map(|PurchaseRecord { id, orders, payments }| WirePurchase {
                 id,

@@ -327,11 +327,12 @@ fn render_booking(
     records: &RemoteRecords,
 ) -> Result<OrderBody, Problem> {
     let credentials = CallerCredentials::from_claims(by);
-    OrderRenderer::for_performance(app, booking.order.performance)?.with_records(records).render_order(
-        booking,
-        &credentials,
-        false,
-    )
+    let renderer = OrderRenderer::for_performance(app, booking.order.performance)?.with_records(records);
+    let mut body = renderer.render_order(booking, &credentials, false)?;
+    if booking.order.is_card_sale() {
+        body.card_message = Some(records.card_message(&app.selling, &booking.order)?);
+    }
+    Ok(body)
 }
 
 /// Streams the account's orders from `start`, and adds those that cannot be read to `unavailable`.

@@ -48,7 +48,8 @@ pub(super) fn method_name(order: &Order) -> &str {
 pub(super) fn tender_cells(exported: &ExportedOrder) -> [Cell; 8] {
     let order = &exported.order;
     let paid = |tender| paid_through(&exported.payments, tender);
-    let rounding = exported.settled_rounding + order.till_payments().iter().map(|payment| payment.rounding).sum::<i64>();
+    let rounding =
+        exported.settled_rounding + order.till_payments().iter().map(|payment| payment.rounding).sum::<i64>();
     let amounts = [
         paid(Tender::Gateway),
         paid(Tender::Cash) + rounding,

@@ -115,9 +115,14 @@ impl OrderReader {
 /// Counts each unpaid refund for the order that granted it, instead of the one that has the payment, and reads the rounding
 /// of settlements. Only the purchase has those amounts.
 async fn add_purchase_amounts(app: &App, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
-    let has_later_cash = |exported: &ExportedOrder| exported.order.choice.method != "cash" && exported.payments.iter().any(|payment| payment.tender == Tender::Cash);
-    let mut sharing: Vec<&mut ExportedOrder> =
-        batch.iter_mut().filter(|exported| exported.order.may_share_refunds() || has_later_cash(exported)).collect();
+    let has_later_cash = |exported: &ExportedOrder| {
+        exported.order.choice.method != "cash"
+            && exported.payments.iter().any(|payment| payment.tender == Tender::Cash)
+    };
+    let mut sharing: Vec<&mut ExportedOrder> = batch
+        .iter_mut()
+        .filter(|exported| exported.order.may_share_refunds() || has_later_cash(exported))
+        .collect();
     let ids: Vec<OrderId> = sharing.iter().map(|exported| exported.order.id).collect();
     let records = RemoteRecords::fetch(&app.replica, &ids).await?;
     for exported in &mut sharing {

@@ -139,6 +139,18 @@ impl RemoteRecords {
         }
     }
 
+    /// Returns the buyer's message on the cards that an order sold. It may be empty.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn card_message(&self, selling: &SalesService, order: &Order) -> Result<String, Failure> {
+        if let Some(records) = self.0.get(&order.id) {
+            return Ok(records.card_message.clone());
+        }
+        let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(String::new()) };
+        Ok(snapshot.ledger()?.order_extension(order.id)?.card_message)
+    }
+
     /// See [`SalesService::purchase`].
     ///
     /// # Errors

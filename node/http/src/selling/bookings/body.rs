@@ -58,6 +58,9 @@ pub(crate) struct OrderBody {
     /// product's name, and there is no event or performance to look up.
     #[serde(skip_serializing_if = "Option::is_none")]
     card_product_id: Option<String>,
+    /// The buyer's message on those cards. Present only in the account's export.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) card_message: Option<String>,
     /// Start time of the performance. For gift cards and passes, the time of sale.
     starts_at: String,
     /// Start time in the venue's time zone.
@@ -395,6 +398,7 @@ impl<'a> OrderRenderer<'a> {
             event_title: event.facts.title.clone(),
             venue_name: venue.facts.name.clone(),
             card_product_id: (order.kind() == OrderKind::GiftCardSale).then(|| order.performance.to_string()),
+            card_message: None,
             starts_at: format_timestamp(starts_at_ms),
             local_starts_at: format_local_time(starts_at_ms, zone),
             placed_at: format_timestamp(order.placed_at_ms),

@@ -36,6 +36,9 @@ struct PurchaseCardAmount {
     id: String,
     /// The amount. It is negative for a refund.
     amount: MoneyBody,
+    /// Whether the refund created the card, as credit. Omitted if not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_credit: bool,
 }
 
 /// An order of a purchase.
@@ -142,13 +145,16 @@ impl PurchaseBody {
                 amount: MoneyBody::new(payment.held, currency),
             });
         let cards = totals.into_iter().flat_map(|totals| {
-            let paid = totals.card_payments.iter().map(|payment| (payment.card, payment.amount));
-            paid.chain(totals.card_refunds.iter().map(|refund| (refund.card, -refund.amount)))
+            let paid = totals.card_payments.iter().map(|payment| (payment.card, payment.amount, false));
+            paid.chain(
+                totals.card_refunds.iter().map(|refund| (refund.card, -refund.amount, refund.is_credit)),
+            )
         });
         Self {
             id: record.id,
             gift_cards: cards
-                .map(|(id, amount)| PurchaseCardAmount {
+                .map(|(id, amount, is_credit)| PurchaseCardAmount {
+                    is_credit,
                     id: id.to_string(),
                     amount: MoneyBody::new(amount, currency),
                 })
