@@ -36,10 +36,11 @@ impl Order {
     }
 
     /// Returns whether a change of this order's buyer covers `other`, an order of the same purchase. The orders of a
-    /// checkout change together, and the order of an exchange changes alone.
+    /// checkout change together with those that a seat move made of them, and the order of an exchange changes alone.
     #[must_use]
     pub fn changes_buyer_of(&self, other: &Self) -> bool {
-        other.id == self.id || (self.may_be_in_basket() && other.replacement().is_none())
+        let is_moved = (self.is_seat_move() || other.is_seat_move()) && self.secret == other.secret;
+        other.id == self.id || (self.may_be_in_basket() && other.replacement().is_none()) || is_moved
     }
 
     /// Returns whether `secret` is the order's secret, or was until the buyer changed.

@@ -32,7 +32,7 @@ use crate::office::member::MemberCommand;
 use crate::office::phone_orders::PaymentLinkRequest;
 use crate::office::till_basket::{BasketAmounts, TillBasket};
 use crate::order_rows::OrderRows;
-use crate::packages::{PackageAction, PackageCommand, PackageRefusal};
+use crate::packages::{PackageAction, PackageCommand, PackageRefusal, SeatMoveRefusal, SeatMoveRequest};
 use crate::placement::OrderPlacement;
 use crate::pricing::QuantityLimits;
 use crate::promo_codes::CodeEdit;
@@ -159,6 +159,9 @@ pub enum ExtendedCommand {
     /// Defines, holds or renews a [package](crate::packages).
     #[stored(since = 20)]
     Package(Box<PackageCommand>),
+    /// Gives a subscriber other seats at all remaining performances or none, at the price paid. Counts the new orders.
+    #[stored(since = 21)]
+    MoveSubscriber(Box<SeatMoveRequest>),
     /// Changes the definition of a promo code. Its counters stay, and open holds keep their prices. Idempotent.
     #[stored(since = 15)]
     EditCode(Box<CodeEdit>),
@@ -289,6 +292,7 @@ impl ExtendedCommand {
             Self::EditCode(edit) => Some(edit.partition),
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
+            Self::MoveSubscriber(request) => Some(request.order.partition()),
             Self::TransferTickets(transfer) => Some(transfer.order.partition()),
             Self::WithCampaign { command, .. } | Self::WithContact { command, .. } => command.partition(),
             Self::CorrectContact(correction) => Some(correction.venue),
@@ -329,6 +333,7 @@ impl ExtendedCommand {
             | Self::ReportOpenCards { .. }
             | Self::CorrectAnswers(_)
             | Self::TransferTickets(_)
+            | Self::MoveSubscriber(_)
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
@@ -377,6 +382,7 @@ impl ExtendedCommand {
             | Self::ReportOpenCards { .. }
             | Self::CorrectAnswers(_)
             | Self::TransferTickets(_)
+            | Self::MoveSubscriber(_)
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
             | Self::SettleAtTill(_)
@@ -498,6 +504,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 20)]
     Package(PackageRefusal),
+    /// See [`SeatMoveRefusal`].
+    #[error(transparent)]
+    #[stored(since = 21)]
+    SeatMove(SeatMoveRefusal),
     /// See [`ImportRefusal`].
     #[error(transparent)]
     #[stored(since = 18)]

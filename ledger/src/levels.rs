@@ -193,3 +193,6 @@ pub const CARD_CORRECTIONS: Level = Level(21);
 
 /// From this feature level on, a series that has subscribers can gain a date, on which their seats are kept.
 pub const ADDED_DATES: Level = Level(21);
+
+/// From this feature level on, staff can swap a package's date for another event, and move a subscriber to other seats.
+pub const SUBSCRIBER_MOVES: Level = Level(21);

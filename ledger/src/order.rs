@@ -18,6 +18,7 @@ use crate::imported_orders::{IMPORT_GATEWAY, UNDONE_GATEWAY};
 use crate::levels;
 use crate::money::{Currency, PostingAccount};
 use crate::office::till::COUNTER_GATEWAY;
+use crate::packages::SEAT_MOVE_GATEWAY;
 use crate::pricing::Pricing;
 use crate::purchase::PurchasePart;
 use crate::rules::DisputeState;
@@ -123,6 +124,8 @@ fn level_of_payment(choice: &PaymentChoice) -> Level {
         levels::OFFICES
     } else if [IMPORT_GATEWAY, UNDONE_GATEWAY].contains(&choice.gateway.as_str()) {
         levels::IMPORTED_ORDERS
+    } else if choice.gateway == SEAT_MOVE_GATEWAY {
+        levels::SUBSCRIBER_MOVES
     } else {
         Level::FIRST
     }

@@ -10,7 +10,7 @@ use crate::commerce::PurchaseCancellation;
 use crate::contact::ContactDetails;
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
-use crate::packages::PackageSale;
+use crate::packages::{MovedSeats, PackageSale};
 use crate::read::Reader;
 
 /// An order's further fields. An order for which all have their default values has no row.
@@ -36,6 +36,10 @@ pub struct OrderExtension {
     #[stored(since = 21)]
     #[serde(default)]
     pub contact: ContactDetails,
+    /// On a series' first order, the seats to which staff have moved the subscriber.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) moved_seats: Option<MovedSeats>,
 }
 
 impl OrderExtension {
@@ -47,6 +51,7 @@ impl OrderExtension {
         cancellation: None,
         is_subscription_ended: false,
         contact: ContactDetails::EMPTY,
+        moved_seats: None,
     };
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -62,6 +67,7 @@ impl OrderExtension {
             cancellation: _,
             is_subscription_ended: _,
             contact: _,
+            moved_seats: _,
         } = input;
         Self {
             taken_by: self.taken_by.or(taken_by),
@@ -73,8 +79,15 @@ impl OrderExtension {
     /// Removes personal data. `clear` empties a text that mentions an erased person. If its second argument is `true`,
     /// the text describes the buyer, and is also emptied whenever the buyer is erased.
     pub(crate) fn erase(&mut self, clear: impl Fn(&mut String, bool) -> bool, erases_buyer: bool) {
-        let Self { taken_by, package: _, card_message, cancellation: _, is_subscription_ended: _, contact } =
-            self;
+        let Self {
+            taken_by,
+            package: _,
+            card_message,
+            cancellation: _,
+            is_subscription_ended: _,
+            contact,
+            moved_seats: _,
+        } = self;
         clear(card_message, true);
         clear(&mut contact.note.text, true);
         if erases_buyer {
@@ -87,17 +100,31 @@ impl OrderExtension {
 
     /// Returns the fields that the new order of an exchange inherits.
     pub(crate) fn for_exchange(self) -> Self {
-        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended: _, contact } =
-            self;
+        let Self {
+            taken_by,
+            package,
+            card_message: _,
+            cancellation: _,
+            is_subscription_ended: _,
+            contact,
+            moved_seats: _,
+        } = self;
         Self { taken_by, package, contact, ..Self::default() }
     }
 
     /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
     /// include the buyer's personal data.
     pub(crate) fn for_adoption(self) -> Self {
-        let Self { taken_by, package, card_message: _, cancellation: _, is_subscription_ended, contact: _ } =
-            self;
-        Self { taken_by, package, is_subscription_ended, ..Self::default() }
+        let Self {
+            taken_by,
+            package,
+            card_message: _,
+            cancellation: _,
+            is_subscription_ended,
+            contact: _,
+            moved_seats,
+        } = self;
+        Self { taken_by, package, is_subscription_ended, moved_seats, ..Self::default() }
     }
 }
 

@@ -120,10 +120,11 @@ impl Order {
         self.purchase_id() != self.id || !self.successors().is_empty() || self.is_in_basket()
     }
 
-    /// Returns whether the purchase of this order and the `others` has no room for another exchange.
-    pub(crate) fn is_purchase_full(&self, others: &[Self]) -> bool {
+    /// Returns the number of further exchanges that the purchase of this order and the `others` has room for.
+    pub(crate) fn room_for_exchanges(&self, others: &[Self]) -> usize {
         let has_basket = others.iter().chain([self]).any(Self::is_basket_member);
-        others.len() + 1 >= if has_basket { MAX_BASKET_ORDERS } else { MAX_ORDERS }
+        let max = if has_basket { MAX_BASKET_ORDERS } else { MAX_ORDERS };
+        max.saturating_sub(others.len() + 1)
     }
 
     /// Returns whether only the purchase knows which of the order's extras are sold: one was refunded by itself, or has

@@ -162,7 +162,7 @@ impl LedgerEntry<'_> {
         {
             return Err(ExchangeRefusal::OtherPerformance.into());
         }
-        order.check_exchange_event(self.inventory(performance)?.offer.terms.event)?;
+        order.check_exchange_event(self.inventory(performance)?.offer.terms.event, party, self.level)?;
         let mut chosen = resolve_ticket_indices(&order, tickets)?;
         let is_own = |index: &usize| order.tickets[*index].gift.is_none();
         if tickets.is_empty() && chosen.iter().any(is_own) {
@@ -172,7 +172,7 @@ impl LedgerEntry<'_> {
         self.steps.check_legacy_group(&order, party, &chosen)?;
         self.check_visit_limits(&order, &chosen, performance, party)?;
         self.check_payment_arrived(&order)?;
-        if order.is_purchase_full(&self.other_orders(&order)?) {
+        if order.room_for_exchanges(&self.other_orders(&order)?) == 0 {
             return Err(ExchangeRefusal::TooManyExchanges.into());
         }
         let used = self.used_among(&order, &chosen)?;
@@ -255,7 +255,9 @@ impl LedgerEntry<'_> {
     }
 
     pub(super) fn retire_staff_secret(&self, order: &mut Order) -> Result<(), FatalError> {
-        if let Some(replacement) = order.replacement().filter(|replacement| replacement.by != Actor::Buyer) {
+        // The hold of a seat move has the buyer's secret, which staff never see.
+        let is_staff_secret = |old: &&Replacement| old.by != Actor::Buyer && !order.is_seat_move();
+        if let Some(replacement) = order.replacement().filter(is_staff_secret) {
             // Staff know the hold's secret, and must not keep access to the tickets once they lose their role.
             let secret = derive_secret(self.load_linked_order(replacement.order)?.secret, order.secret);
             let retired = std::mem::replace(&mut order.secret, secret);

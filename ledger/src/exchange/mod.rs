@@ -16,7 +16,7 @@ pub(crate) mod pricing;
 mod refusal;
 pub(crate) mod source;
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 pub use refusal::ExchangeRefusal;
 use serde::Deserialize;
 
@@ -25,6 +25,7 @@ use crate::command::HoldRequest;
 use crate::history::Actor;
 use crate::hold::Hold;
 use crate::ids::{AccountId, EventId, OrderId, TicketId};
+use crate::levels;
 use crate::money::PostingAccount;
 use crate::order::{Order, OrderStatus, PaymentStatus};
 use crate::pricing::SalesRules;
@@ -212,9 +213,15 @@ impl Order {
         rules.allows_exchange || self.is_package()
     }
 
-    /// Rejects an exchange that would carry a package's price to another event.
-    pub(crate) fn check_exchange_event(&self, event: EventId) -> Result<(), Refusal> {
-        if self.is_package() && event != self.event {
+    /// Rejects an exchange that would carry a package's price to another event, unless staff make it.
+    pub(crate) fn check_exchange_event(
+        &self,
+        event: EventId,
+        party: Party,
+        level: Level,
+    ) -> Result<(), Refusal> {
+        let may_swap = party != Party::Buyer && level >= levels::SUBSCRIBER_MOVES;
+        if self.is_package() && event != self.event && !may_swap {
             return Err(Refusal::Invalid(
                 "a season ticket can only be exchanged within its event".to_owned(),
             ));

@@ -288,7 +288,7 @@ impl Reader<'_> {
         let available = &source.replaced().available(rows, query.performance)?;
         let order = &source.order;
         let price = || -> Result<PricedExchange, Refusal> {
-            order.check_exchange_event(new.terms.event)?;
+            order.check_exchange_event(new.terms.event, Party::Seller, level)?;
             if query.reservation.is_some() || query.options.is_some() {
                 return Err(ExchangeRefusal::FixedPrice.into());
             }
@@ -298,7 +298,7 @@ impl Reader<'_> {
                 return Err(ExchangeRefusal::OtherPerformance.into());
             }
             order.check_paid_for_exchange(&others, Steps::at(level))?;
-            if order.is_purchase_full(&others) {
+            if order.room_for_exchanges(&others) == 0 {
                 return Err(ExchangeRefusal::TooManyExchanges.into());
             }
             if old.status == PerformanceStatus::Cancelled {

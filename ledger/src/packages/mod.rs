@@ -13,6 +13,7 @@ mod pricing;
 mod queries;
 mod renewal;
 mod sale;
+mod seat_move;
 mod subscribers;
 
 pub use added_dates::AddedDateRequest;
@@ -25,6 +26,8 @@ pub(crate) use renewal::{KeptSeats, RenewalPhase, select_typed_seats};
 pub use renewal::{Renewal, RenewalStatus, RenewalTerms, Subscriber};
 pub use sale::{PackageHold, PackageSale, SeriesTicket};
 pub(crate) use sale::{Subscription, derive_bits};
+pub use seat_move::{MovableDate, MovableSeries, SeatMoveRefusal, SeatMoveRequest};
+pub(crate) use seat_move::{MovedSeats, SEAT_MOVE_GATEWAY};
 use serde::Deserialize;
 pub use subscribers::{ActiveSubscription, AddedDateStatus};
 pub(crate) use subscribers::{SeatMap, SubscribedSeats};

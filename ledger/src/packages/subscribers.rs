@@ -59,6 +59,8 @@ pub(crate) struct SubscribedSeats {
     pub(crate) latest: Order,
     /// Leaves out the seats that were canceled at every performance.
     tickets: Vec<(usize, PricedSeat)>,
+    /// The seat map of the latest move, if staff have moved the subscriber.
+    moved_map: Option<SeatMap>,
 }
 
 impl SubscribedSeats {
@@ -81,8 +83,22 @@ impl SubscribedSeats {
             }
         }
         let tickets = latest.tickets.iter().map(|ticket| ticket.place).enumerate();
-        let tickets = tickets.filter(|(index, _seat)| !canceled.contains(index)).collect();
-        Ok(Some(Self { latest, tickets }))
+        let mut tickets: Vec<_> = tickets.filter(|(index, _seat)| !canceled.contains(index)).collect();
+        if let Some(moved) = &first.moved_seats {
+            tickets.retain_mut(|(index, seat)| {
+                let new = moved.seats.iter().find(|new| usize::from(new.0) == *index);
+                seat.place = new.map_or(seat.place, |new| SeatOrArea::Seat(new.1));
+                new.is_some()
+            });
+        }
+        let moved_map = first.moved_seats.as_ref().map(|moved| (moved.hall, moved.layout_version));
+        Ok(Some(Self { latest, tickets, moved_map }))
+    }
+
+    /// Returns the index of each seat's ticket in the set's orders.
+    pub(super) fn indices(&self) -> Vec<u8> {
+        // The cast is safe: an order has at most 200 tickets.
+        self.tickets.iter().map(|(index, _seat)| *index as u8).collect()
     }
 
     /// Returns the seats with the keys of their ticket types. `terms` are those of the latest order's performance.
@@ -90,7 +106,7 @@ impl SubscribedSeats {
         let seats = self.tickets.iter().map(|(_index, seat)| {
             (seat.place, terms.concessions.get(usize::from(seat.concession)).cloned().unwrap_or_default())
         });
-        (seats.collect(), (terms.hall, terms.layout_version))
+        (seats.collect(), self.moved_map.unwrap_or((terms.hall, terms.layout_version)))
     }
 }
 
@@ -136,7 +152,9 @@ impl Reader<'_> {
         let mut upcoming = Vec::new();
         for date in &package.added {
             let record = self.performance_record(date.performance)?;
-            upcoming.extend(record.filter(|record| super::is_upcoming(record, now_ms)).map(|_record| date));
+            if record.is_some_and(|record| super::is_upcoming(&record, now_ms)) {
+                upcoming.push(date);
+            }
         }
         let mut found = Vec::new();
         for first in ids {

@@ -5,6 +5,7 @@ mod holds;
 mod kept_seats;
 mod renewals;
 mod sales;
+mod seat_moves;
 
 pub(super) use self::sales::CheckedPackage;
 use std::collections::BTreeSet;

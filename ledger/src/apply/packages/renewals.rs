@@ -277,7 +277,7 @@ impl LedgerEntry<'_> {
     }
 
     /// Pairs the seats and areas that have the same names in two seat maps.
-    fn match_seats(
+    pub(super) fn match_seats(
         &self,
         old: SeatMap,
         new: SeatMap,
