@@ -112,6 +112,7 @@ const REPLAYED: &[&str] = &[
     "/organizer/venues/new",
     "/organizer/venues/{id}/card-products",
     "/organizer/venues/{id}/gift-cards/new",
+    "/organizer/venues/{id}/gift-cards/write-off",
     "/organizer/venues/{id}/terms",
     "/organizer/venues/{id}",
     "/organizer/venues/{id}/waiting-invoices",

@@ -55,6 +55,18 @@ pub enum CardSelection {
     Known(Vec<CardCredential>),
     /// No cards, but how each row of a seller's import compares with the card that has its code.
     Compare(OrganizationId, Vec<ImportedCard>),
+    /// Like the [`List`](Self::List) that it contains, with only the cards that pass the filter.
+    Filtered(Box<Self>, CardFilter),
+}
+
+/// The cards that a list includes. An empty name includes all.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CardFilter {
+    /// The name of a status.
+    pub status: String,
+    /// The name of an origin, or `pass`.
+    pub kind: String,
 }
 
 /// The result of a [`CardsQuery`]. A page of a list can be empty without being the last.
@@ -76,6 +88,20 @@ pub struct CardsPage {
     pub comparisons: Vec<CardComparison>,
 }
 
+impl CardFilter {
+    /// Creates a filter from its names.
+    #[must_use]
+    pub const fn new(status: String, kind: String) -> Self {
+        Self { status, kind }
+    }
+
+    fn includes(&self, state: &CardState) -> bool {
+        let is_pass = self.kind == "pass" && state.card.pass.is_some();
+        (self.status.is_empty() || self.status == state.status.name())
+            && (self.kind.is_empty() || self.kind == state.card.origin.name() || is_pass)
+    }
+}
+
 impl CardsQuery {
     /// Creates the query for the venue with this number. `now_ms` decides which cards have expired.
     #[must_use]
@@ -95,6 +121,11 @@ impl ReadQuery for CardsQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<CardsPage, Failure> {
         let Self { venue, selection, now_ms } = self;
+        let (selection, filter) = if let CardSelection::Filtered(list, filter) = selection {
+            (*list, filter)
+        } else {
+            (selection, CardFilter::default())
+        };
         let ledger = state.ledger()?;
         let mut page = CardsPage::default();
         let has_history = matches!(selection, CardSelection::Id(_) | CardSelection::Code { .. });
@@ -120,16 +151,21 @@ impl ReadQuery for CardsQuery {
                         break;
                     }
                     for card in cards {
-                        if card.seller == Some(seller) && card.suffix().ends_with(suffix.as_str()) {
+                        if card.seller == Some(seller)
+                            && card.suffix().ends_with(suffix.as_str())
+                            && let Some(found) =
+                                ledger.card(card.id, now_ms)?.filter(|found| filter.includes(found))
+                        {
                             if page.cards.len() >= limit {
                                 return Ok(page);
                             }
-                            page.cards.extend(ledger.card(card.id, now_ms)?);
+                            page.cards.push(found);
                         }
                         page.next = Some(card.id);
                     }
                 }
             }
+            CardSelection::Filtered(..) => {}
             CardSelection::Compare(seller, rows) => {
                 for row in &rows {
                     page.comparisons.push(ledger.compare_card(venue, seller, row)?);

@@ -14,6 +14,7 @@ use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId}
 use marquee_services::office::tills::{self, Clerk};
 use marquee_services::office::{read_ledger, till_baskets};
 use marquee_services::organizations::shares::{lacks_refund_consent, withheld_permissions};
+use marquee_services::selling::gift_cards::explain_used_card;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -356,7 +357,12 @@ impl TillContext {
         {
             return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
         }
-        let number = result?;
+        let returned = if let Operation::Trade(trade) = &operation {
+            trade.back.as_ref().map(|back| back.order)
+        } else {
+            None
+        };
+        let number = result.map_err(|problem| explain_used_card(&app.replica, returned, false, problem))?;
         app.devices.wake_workers();
         if let Operation::Trade(trade) = &operation
             && matches!(trade.tender, Tender::Invoice { .. })

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use marquee_ledger::VenueId;
 use marquee_ledger::cards::{CardEntry, CardState, CardTerms};
 use marquee_ledger::ids::CardId;
-use marquee_services::selling::gift_cards::{self, CardChange, VenueCards};
+use marquee_services::selling::gift_cards::{self, CardChange, CardChangeValues, VenueCards};
 use marquee_services::statements::parse_currency;
 use marquee_services::{RequestContext, datetime};
 use serde::{Deserialize, Serialize};
@@ -22,6 +22,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::GIFT_CARDS_POST, routes!(issue_card))
         .api_route(&routes::GIFT_CARD, routes!(get_card))
         .api_route(&routes::GIFT_CARD_CHANGES, routes!(change_card))
+        .api_route(&routes::GIFT_CARD_WRITE_OFFS, routes!(write_off_expired))
         .api_route(&routes::GIFT_CARD_SEARCHES, routes!(search_cards))
         .api_route(&routes::GIFT_CARD_LOOKUPS, routes!(look_up_card))
 }
@@ -60,7 +61,8 @@ struct GiftCard {
 struct GiftCardEntry {
     /// Time of the change.
     at: String,
-    /// Currently `issued`, `spent`, `refunded`, `withdrawn`, `blocked`, `unblocked`, `replaced` or `expired`.
+    /// Currently `issued`, `spent`, `refunded`, `withdrawn`, `blocked`, `unblocked`, `replaced`, `expired`,
+    /// `corrected`, `reimported`, `paid_out` or `extended`.
     kind: &'static str,
     /// The change in the balance.
     amount: i64,
@@ -99,6 +101,34 @@ struct GiftCardChangeForm {
     action: CardChange,
     /// The reason, for the card's history.
     reason: String,
+    /// For `correct` and `pay_out`: the `balance` that you read. The change fails if the card has another one.
+    expected_balance: Option<i64>,
+    /// For `correct`: the new balance in minor units.
+    balance: Option<i64>,
+    /// For `pay_out`: the amount that the holder received, in minor units.
+    amount: Option<i64>,
+    /// For `pay_out`: whether it was cash from outside the tills' drawers, instead of a bank transfer.
+    #[serde(default)]
+    in_cash: bool,
+    /// For `extend`: the last valid day at the venue, or a time.
+    expires_at: Option<String>,
+}
+
+/// The write-off of a venue's expired cards.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct GiftCardWriteOffForm {
+    /// The reason, for each card's history.
+    reason: String,
+}
+
+/// The result of writing off expired cards.
+#[derive(Serialize, ToSchema)]
+struct GiftCardWriteOff {
+    /// The number of cards that this request wrote off.
+    count: usize,
+    /// The number of cards that need another request.
+    remaining: usize,
 }
 
 /// The card to find.
@@ -156,7 +186,10 @@ async fn get_card(context: RequestContext, Id(id): Id<CardId>) -> Result<axum::J
     }))
 }
 
-/// Block, unblock, replace or write off a card
+/// Change a gift card or pass
+///
+/// A payout only records money that the holder received outside Marquee. After a payout or correction, the card's sale
+/// cannot be refunded.
 #[utoipa::path(
     post, operation_id = "change_gift_card", path = routes::GIFT_CARD_CHANGES.path, tag = "organizing",
     params(("id" = String, Path, description = "The card")),
@@ -169,12 +202,41 @@ async fn change_card(
     key: IdempotencyKey,
     Json(form): Json<GiftCardChangeForm>,
 ) -> Result<axum::Json<GiftCard>, Problem> {
-    let state = gift_cards::change_card(&context, key.key(), id, form.action, &form.reason).await?;
+    let mut values = CardChangeValues::default();
+    values.expected_balance = form.expected_balance;
+    values.balance = form.balance;
+    values.amount = form.amount;
+    values.is_cash = form.in_cash;
+    values.expires_at = form.expires_at;
+    let state =
+        gift_cards::change_card_with(&context, key.key(), id, form.action, values, &form.reason).await?;
     Ok(axum::Json(if form.action == CardChange::Replace {
         GiftCard::with_code(&state)
     } else {
         GiftCard::new(&state)
     }))
+}
+
+/// Write off expired cards
+///
+/// Books the balances of up to 5,000 expired cards as income. Repeat the request while any remain. Blocked cards, and
+/// cards that an unfinished payment needs, are skipped.
+#[utoipa::path(
+    post, operation_id = "write_off_expired_gift_cards", path = routes::GIFT_CARD_WRITE_OFFS.path, tag = "organizing",
+    params(("id" = String, Path, description = "The venue")),
+    request_body = GiftCardWriteOffForm,
+    responses((status = 200, description = "The numbers of cards", body = GiftCardWriteOff)),
+)]
+async fn write_off_expired(
+    context: RequestContext,
+    Access(grant): Access,
+    Id(venue): Id<VenueId>,
+    _key: IdempotencyKey,
+    Json(form): Json<GiftCardWriteOffForm>,
+) -> Result<axum::Json<GiftCardWriteOff>, Problem> {
+    let cards = VenueCards::new(&context, grant.organization, venue)?;
+    let (count, remaining) = cards.write_off_expired(&context, &form.reason).await?;
+    Ok(axum::Json(GiftCardWriteOff { count, remaining }))
 }
 
 /// Find a gift card or pass

@@ -18,6 +18,7 @@ export function mistake(words) {
 export function explain(error) {
   if (!(error instanceof Refused)) throw error;
   if (error.code === "permission-required") return permissionNeeded(error.problem.permission);
+  if (error.problem.card_use) return texts.word("office-refused-card", error.problem.card_use);
   if (known(`office-refused-${error.code}`)) return texts.word("office-refused", error.code);
   return error.problem.detail || known(`problem-${error.code}-words`) ? error.message : error.title;
 }

@@ -143,6 +143,7 @@ fn film_rows(texts: Texts, film: &FilmReport, format_day: &dyn Fn(Date) -> Strin
     let rows = film.rows.iter().map(|(kind, admissions)| {
         let name = texts.word("concession", &kind.ticket_type);
         let name = if kind.is_free { texts.with("distributor-free", "type", name) } else { name };
+        let name = if kind.is_pass_visit { texts.with("distributor-pass", "type", name) } else { name };
         row(film, format_day(kind.day), name, admissions)
     });
     rows.collect()

@@ -1,7 +1,6 @@
-//! `/organizer/gift-cards`: finding, issuing, importing and changing cards. Searches are posted, so that no URL has a code.
+//! `/organizer/gift-cards/{id}`: showing and changing a card, and the pages that issue and import cards.
 
 use askama::Template;
-use axum::http::Uri;
 use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::amount::{normalize_currency_code, parse_amount};
@@ -10,14 +9,16 @@ use marquee_formats::{card_file, datetime, order_file};
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::sold_cards::render_issued_card;
-use marquee_ledger::cards::{Card, CardEntry, CardTerms};
+use marquee_ledger::cards::{Card, CardEntry, CardState, CardStatus, CardTerms};
 use marquee_ledger::commerce::Initiator;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{AccountId, BookingNumber, VenueId};
-use marquee_services::selling::gift_cards::{CardChange, VenueCards, change_card, load_card, with_visits};
+use marquee_services::access::require_capability;
+use marquee_services::selling::gift_cards::{
+    CardChange, CardChangeValues, VenueCards, change_card_with, load_card, with_visits,
+};
 use marquee_services::statements::parse_currency;
 use marquee_state::catalog::terms::country_currency;
-use marquee_state::organizations::{Permission, Resource};
 
 use super::access::OrganizerContext;
 use super::form::{Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment};
@@ -29,30 +30,20 @@ use crate::support::staff_names::load_account_names;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
-const PAGE_SIZE: usize = 50;
-const CHANGES: [(&str, CardChange); 4] = [
+const CHANGES: [(&str, CardChange); 7] = [
     ("block", CardChange::Block),
     ("unblock", CardChange::Unblock),
     ("replace", CardChange::Replace),
+    ("extend", CardChange::Extend),
+    ("correct", CardChange::Correct),
+    ("pay-out", CardChange::PayOut),
     ("write-off", CardChange::WriteOff),
 ];
 
-#[derive(Template)]
-#[template(path = "organizer/gift_cards.html")]
-struct CardListPage {
-    frame: PageLayout,
-    /// The chosen venue comes first.
-    venues: Vec<FieldOption>,
-    can_sell: bool,
-    search: String,
-    cards: Vec<CardView>,
-    next: Option<CardId>,
-}
-
-/// A card with the form that changes it, or only the form that issues one.
+/// A card with the form that changes it, or only a form for a venue's cards.
 #[derive(Template)]
 #[template(path = "organizer/gift_card.html")]
-struct CardPage {
+pub(super) struct CardPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
     heading: String,
@@ -63,7 +54,9 @@ struct CardPage {
     /// Its PDF in Base64. The page embeds it, so that no URL can return the code again.
     new_pdf: Option<String>,
     history: Vec<HistoryRow>,
-    form: Option<FormView>,
+    /// A sentence above the form.
+    pub(super) note: Option<String>,
+    pub(super) form: Option<FormView>,
 }
 
 struct HistoryRow {
@@ -74,47 +67,8 @@ struct HistoryRow {
     amount: String,
 }
 
-pub(super) async fn show_cards(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
-    render_list(page_context, &FormValues::from_query(&uri), String::new()).await
-}
-
-pub(super) async fn search_cards(
-    page_context: PageContext,
-    posted: PostedForm<FormValues>,
-) -> Result<Response, Problem> {
-    render_list(page_context, &posted.form, posted.form.get("code")).await
-}
-
-async fn render_list(
-    page_context: PageContext,
-    fields: &FormValues,
-    search: String,
-) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let mut venues = selling_venues(&organizer);
-    venues.sort_by_cached_key(|(_name, id)| id.to_string() != fields.get("venue"));
-    let mut page = CardListPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
-        venues: venues.iter().map(|(name, id)| FieldOption::new(id.to_string(), name)).collect(),
-        can_sell: false,
-        search,
-        cards: Vec::new(),
-        next: None,
-    };
-    if let Some((_name, venue)) = venues.first() {
-        let context = organizer.page_context.context();
-        let cards = VenueCards::new(&context, organizer.grant.organization, *venue)?;
-        let before = fields.get("before").parse::<CardId>().ok();
-        let (found, next) = cards.find(&context, &page.search, before, PAGE_SIZE).await?;
-        page.cards = found.iter().map(|state| CardView::new(&organizer.page_context, state)).collect();
-        page.next = next;
-        page.can_sell = organizer.is_allowed(Permission::EditCatalog, Resource::Venue(*venue));
-    }
-    organizer.page_context.render(&page)
-}
-
 /// Returns the venues that the caller owns or sells at as a guest, sorted by name. Those with cards on sale come first.
-fn selling_venues(organizer: &OrganizerContext) -> Vec<(String, VenueId)> {
+pub(super) fn selling_venues(organizer: &OrganizerContext) -> Vec<(String, VenueId)> {
     let grant = &organizer.grant;
     let catalog = organizer.page_context.app.replica.catalog_cache().read();
     let mut venues: Vec<_> = grant
@@ -143,14 +97,53 @@ pub(super) async fn submit_change(
     let chosen = CHANGES.into_iter().find(|(name, _change)| *name == posted.form.get("change"));
     let (_name, change) = chosen.ok_or_else(|| Problem::invalid("/change", "must not be empty"))?;
     let context = organizer.page_context.context();
-    let changed =
-        change_card(&context, posted.idempotency_key(), id, change, &posted.form.get("reason")).await;
+    let (state, _history) = load_card(&context, id).await?;
+    let changed = match parse_change(&posted.form, change, &state.card) {
+        Ok(values) => {
+            change_card_with(
+                &context,
+                posted.idempotency_key(),
+                id,
+                change,
+                values,
+                &posted.form.get("reason"),
+            )
+            .await
+        }
+        Err(problem) => Err(problem),
+    };
     let mut filled = FormState::from_submission(&posted);
     match filled.record_result(changed, first_pointer_segment)? {
         Some(state) if change == CardChange::Replace => render_card(&organizer, id, Some(&state.card)).await,
         Some(_state) => Ok(redirect_to(&format!("/organizer/gift-cards/{id}"))),
         None => organizer.show_rejected_form(&filled, &card_page(&organizer, id, &filled).await?),
     }
+}
+
+/// Reads only the fields of the chosen change, because the form also submits the hidden ones.
+fn parse_change(fields: &FormValues, change: CardChange, card: &Card) -> Result<CardChangeValues, Problem> {
+    let amount = |name: &str| {
+        let Some(text) = fields.get_non_empty(name) else { return Ok(None) };
+        let parsed = match card.pass {
+            Some(pass) => parse_integer::<i64>(&text, name)
+                .map(|visits| visits.saturating_mul(pass.visit_value))
+                .ok_or_else(|| "must be a whole number".to_owned()),
+            None => parse_amount(&text, card.currency).map_err(|error| error.to_string()),
+        };
+        parsed.map(Some).map_err(|detail| Problem::invalid(&format!("/{name}"), &detail))
+    };
+    let mut values = CardChangeValues::default();
+    if change == CardChange::Extend {
+        values.expires_at = fields.get_non_empty("expires_at");
+    } else if change == CardChange::Correct {
+        values.expected_balance = fields.get("expected_balance").parse().ok();
+        values.balance = amount("balance")?;
+    } else if change == CardChange::PayOut {
+        values.expected_balance = fields.get("expected_balance").parse().ok();
+        values.amount = amount("amount")?;
+        values.is_cash = fields.get("method") == "cash";
+    }
+    Ok(values)
 }
 
 async fn render_card(
@@ -198,23 +191,74 @@ async fn card_page(
             },
         });
     }
-    let done = if state.card.is_blocked { CardChange::Block } else { CardChange::Unblock };
-    let options: Vec<FieldOption> = CHANGES
-        .into_iter()
-        .filter(|(_name, change)| *change != done && organizer.grant.has(change.permission()))
-        .map(|(name, _change)| FieldOption::new(name, localizer.texts().word("cards-action", name)))
-        .collect();
-    if !options.is_empty() {
-        let fields = vec![
-            Field::select("change", localizer.t("cards-action"), options).required(),
-            Field::text("reason", localizer.t("org-reason")).required(),
-        ];
-        let group =
-            FieldGroup::new(localizer.t("cards-change"), fields).with_hint(localizer.t("cards-change-hint"));
-        page.form =
-            Some(FormView::new(localizer, format!("/organizer/gift-cards/{id}"), vec![group], filled));
-    }
+    page.form = change_form(organizer, &state, filled);
     Ok(page)
+}
+
+fn change_form(organizer: &OrganizerContext, state: &CardState, filled: &FormState) -> Option<FormView> {
+    let localizer = &organizer.localizer;
+    let card = &state.card;
+    let changes: Vec<_> =
+        CHANGES.into_iter().filter(|(_name, change)| is_offered(organizer, state, *change)).collect();
+    let option = |name: &str| FieldOption::new(name, localizer.texts().word("cards-action", name));
+    let options = changes.iter().map(|change| option(change.0)).collect();
+    // A pass is changed in visits.
+    let amount = |name: &str, money_label: &str, visits_label: &str| match card.pass {
+        Some(_pass) => Field::number(name, localizer.t(visits_label)),
+        None => Field::amount(name, localizer.t(money_label)),
+    };
+    let payable = localizer.format_money(state.payable(), card.currency);
+    let methods =
+        ["bank", "cash"].map(|name| FieldOption::new(name, localizer.texts().word("cards-paid-by", name)));
+    let details = [
+        ("extend", Field::with_kind("date", "expires_at", localizer.t("cards-new-expiry"))),
+        (
+            "correct",
+            amount("balance", "cards-new-balance", "cards-new-visits")
+                .with_hint(localizer.t("cards-correct-hint")),
+        ),
+        (
+            "pay-out",
+            amount("amount", "cards-payout-amount", "cards-payout-visits").with_hint(localizer.with(
+                "cards-payout-hint",
+                "amount",
+                &payable,
+            )),
+        ),
+        ("pay-out", Field::select("method", localizer.t("cards-payout-method"), methods.into())),
+    ];
+    let mut fields = vec![Field::select("change", localizer.t("cards-action"), options).required()];
+    for (name, field) in details {
+        // A rejected change keeps its fields, even if the card no longer allows it.
+        if changes.iter().any(|change| change.0 == name) || filled.fields.get("change") == name {
+            fields.push(field.required().shown_when("change", &[name]));
+        }
+    }
+    fields.push(Field::text("reason", localizer.t("org-reason")).required());
+    let group =
+        FieldGroup::new(localizer.t("cards-change"), fields).with_hint(localizer.t("cards-change-hint"));
+    let form = FormView::new(localizer, format!("/organizer/gift-cards/{}", card.id), vec![group], filled);
+    (!changes.is_empty()).then(|| form.with_hidden_field("expected_balance", card.balance.to_string()))
+}
+
+fn is_offered(organizer: &OrganizerContext, state: &CardState, change: CardChange) -> bool {
+    let card = &state.card;
+    let applies = match change {
+        CardChange::Block => !card.is_blocked,
+        CardChange::Unblock => card.is_blocked,
+        CardChange::Extend => card.expires_at_ms.is_some() && state.status != CardStatus::Canceled,
+        CardChange::Correct => state.is_funded(),
+        CardChange::PayOut => state.payable() > 0,
+        CardChange::Replace | CardChange::WriteOff => true,
+        _unknown => false,
+    };
+    let context = organizer.page_context.context();
+    let is_allowed = |seller| {
+        context.account().is_ok_and(|claims| {
+            require_capability(context.replica(), claims, change.capability(), seller).is_ok()
+        })
+    };
+    applies && organizer.grant.has(change.permission()) && card.seller.is_some_and(is_allowed)
 }
 
 pub(super) async fn show_issue_form(
@@ -297,7 +341,7 @@ pub(super) async fn show_import(page_context: PageContext, Id(id): Id<VenueId>) 
     organizer.page_context.render(&page)
 }
 
-fn empty_page(organizer: &OrganizerContext, heading: String, filled: &FormState) -> CardPage {
+pub(super) fn empty_page(organizer: &OrganizerContext, heading: String, filled: &FormState) -> CardPage {
     CardPage {
         frame: organizer.page_context.layout(NavItem::Organize),
         trail: Vec::new(),
@@ -307,6 +351,7 @@ fn empty_page(organizer: &OrganizerContext, heading: String, filled: &FormState)
         new_code: None,
         new_pdf: None,
         history: Vec::new(),
+        note: None,
         form: None,
     }
 }
@@ -315,12 +360,12 @@ const fn acting_account(entry: &CardEntry) -> Option<AccountId> {
     if let Initiator::Account(account) = entry.by { Some(account) } else { None }
 }
 
-fn venue_name(organizer: &OrganizerContext, id: VenueId) -> Result<String, Problem> {
+pub(super) fn venue_name(organizer: &OrganizerContext, id: VenueId) -> Result<String, Problem> {
     let found = selling_venues(organizer).into_iter().find(|venue| venue.1 == id);
     found.map(|venue| venue.0).ok_or_else(|| Problem::not_found("venue"))
 }
 
-fn time_zone(organizer: &OrganizerContext, venue: u32) -> TimeZone {
+pub(super) fn time_zone(organizer: &OrganizerContext, venue: u32) -> TimeZone {
     let catalog = organizer.page_context.app.replica.catalog_cache().read();
     catalog.venue_by_number(venue).map_or(TimeZone::UTC, |venue| catalog.time_zone(venue.id))
 }

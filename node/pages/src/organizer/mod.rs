@@ -79,6 +79,7 @@ mod bulk_kinds;
 mod bulk_price_list;
 mod calendar;
 mod cancellation;
+mod card_list;
 mod card_products;
 mod change_buyer;
 mod comps;
@@ -221,8 +222,12 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_EVENT_NEW, event_form::show_new_event)
         .route(&routes::ORGANIZER_EVENT_NEW_POST, event_form::create_event)
         .route(&routes::ORGANIZER_IMPORT, import::show_import)
-        .route(&routes::ORGANIZER_GIFT_CARDS, gift_cards::show_cards)
-        .route(&routes::ORGANIZER_GIFT_CARD_SEARCH, gift_cards::search_cards)
+        .route(&routes::ORGANIZER_GIFT_CARDS, card_list::show_cards)
+        .route(&routes::ORGANIZER_GIFT_CARD_SEARCH, card_list::search_cards)
+        .route(&routes::ORGANIZER_GIFT_CARDS_CSV, card_list::export_cards)
+        .route(&routes::ORGANIZER_GIFT_CARDS_XLSX, card_list::export_cards)
+        .route(&routes::ORGANIZER_GIFT_CARD_WRITE_OFF, card_list::show_write_off)
+        .route(&routes::ORGANIZER_GIFT_CARD_WRITE_OFF_POST, card_list::submit_write_off)
         .route(&routes::ORGANIZER_GIFT_CARD, gift_cards::show_card)
         .route(&routes::ORGANIZER_GIFT_CARD_POST, gift_cards::submit_change)
         .route(&routes::ORGANIZER_GIFT_CARD_NEW, gift_cards::show_issue_form)

@@ -15,6 +15,7 @@ use marquee_ledger::rules::{Action, Party};
 use marquee_ledger::{Order, OrderId, Refusal, TicketId, levels};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::gift_cards::credit_restriction;
 use marquee_services::selling::use_cases::{self, ActingAs, RefundInput, StaffChoices};
 
 use super::super::web::error_pages::ProblemView;
@@ -405,7 +406,8 @@ fn build_page(
         allows_choices: purchase.allows_choices() && !is_card_sale,
         allows_credit: office_level(&organizer.page_context.app.replica, order.performance.office())
             >= levels::CARDS
-            && !is_card_sale,
+            && !is_card_sale
+            && credit_restriction(&organizer.page_context.app.replica, order.id)?.is_none(),
         is_credit: fields.contains("credit"),
         refund_tickets,
         extras,

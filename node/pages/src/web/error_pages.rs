@@ -28,6 +28,8 @@ pub(crate) struct ProblemView {
     /// Replaces the text that is looked up by the problem code.
     translated_words: Option<String>,
     restriction: Option<String>,
+    /// Why the sale of a card cannot be refunded. Its code is that of a used ticket.
+    card_use: Option<String>,
 }
 
 /// The translated title and text of a problem.
@@ -46,6 +48,7 @@ impl ProblemView {
             is_search: false,
             translated_words: None,
             restriction: problem.extension("restriction").and_then(|name| name.as_str()).map(str::to_owned),
+            card_use: problem.extension("card_use").and_then(|name| name.as_str()).map(str::to_owned),
         }
     }
 
@@ -70,6 +73,10 @@ impl ProblemView {
     }
 
     pub(crate) fn translate(&self, texts: Texts) -> ProblemText {
+        if let Some(name) = &self.card_use {
+            let title = texts.t("cards-not-refundable").into_owned();
+            return ProblemText { title, words: texts.word("office-refused-card", name) };
+        }
         let text = match self.is_search {
             true => translate_search_error(texts, &self.words),
             false => ProblemText::new(texts, self.code, self.title, &self.words)

@@ -55,6 +55,8 @@ pub struct AdmissionKind {
     pub is_free: bool,
     /// The key of the ticket type.
     pub ticket_type: String,
+    /// Whether passes paid for the tickets, at the value of a visit.
+    pub is_pass_visit: bool,
 }
 
 /// Valid tickets and their revenue after discounts and partial refunds, in minor units.
@@ -153,10 +155,14 @@ fn read_films(
             });
         try_for_each_order(&ledger, performance.id, |order| {
             let account = ledger.order_account(order)?;
+            let visits = ledger.pass_visits(order)?;
             for (index, ticket) in order.valid_tickets() {
                 let ticket_type =
                     sale.concessions.get(usize::from(ticket.place.concession)).cloned().unwrap_or_default();
-                let kind = AdmissionKind { day: *day, is_free: ticket.place.price == 0, ticket_type };
+                // The cast is safe: an order has at most 200 tickets.
+                let is_pass_visit = visits.contains(&order.id.ticket(index as u8));
+                let kind =
+                    AdmissionKind { day: *day, is_free: ticket.place.price == 0, ticket_type, is_pass_visit };
                 film.rows.entry(kind).or_default().add_ticket(&account, index);
                 film.total.add_ticket(&account, index);
             }

@@ -224,6 +224,10 @@ kinds! {
         "Retry after the payment for the card is confirmed.";
     GIFT_CARD_BLOCKED = 409 "gift-card-blocked", "The gift card or pass is blocked",
         "Continue without the card, or contact the seller.";
+    GIFT_CARD_CHANGED = 409 "gift-card-changed", "The card's balance has changed",
+        "Read the card again, and check whether the correction or payout is still right.";
+    GIFT_CARD_NOT_ADJUSTABLE = 409 "gift-card-not-adjustable", "The card does not allow this change",
+        "A pending, frozen or canceled card cannot be corrected or paid out. A card that staff issued cannot be paid out.";
     GIFT_CARD_NOT_APPLICABLE = 422 "gift-card-not-applicable", "The gift card or pass cannot pay for this purchase",
         "Continue without the card.";
     PASS_LIMIT = 409 "pass-limit", "The pass has reached its limit for this performance",

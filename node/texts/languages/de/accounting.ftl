@@ -82,6 +82,7 @@ accounting-account-suspense = Ungeklärte Posten
 accounting-account-gift-cards = Guthaben auf Gutscheinen und Mehrfachkarten
 accounting-account-gift-cards-granted = Kostenlos ausgegebene Gutscheine
 accounting-account-gift-cards-expired = Verfallene Gutscheine
+accounting-account-gift-cards-corrected = Gutscheinkorrekturen
 accounting-account-paid-elsewhere = Vom bisherigen System vereinnahmt
 accounting-account-imported-sales = Importierte Verkäufe, brutto
 accounting-account-platform-fee = Plattformgebühr

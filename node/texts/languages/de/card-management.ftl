@@ -26,6 +26,46 @@ cards-event-blocked = Gesperrt
 cards-event-unblocked = Entsperrt
 cards-event-replaced = Code ersetzt
 cards-event-expired = Ausgebucht
+cards-action-extend = Gültigkeit verlängern
+cards-action-correct = Guthaben korrigieren
+cards-action-pay-out = Auszahlung erfassen
+cards-new-expiry = Neuer letzter Gültigkeitstag
+cards-new-balance = Neues Guthaben
+cards-new-visits = Neue Zahl der übrigen Besuche
+cards-correct-hint = Einschließlich reservierter Beträge. Danach lässt sich der Verkauf der Karte nicht mehr erstatten. Hinzugefügtes Guthaben ist nicht auszahlbar.
+cards-payout-amount = Ausgezahlter Betrag
+cards-payout-visits = Ausgezahlte Besuche
+cards-payout-hint = Höchstens { $amount }. Marquee überweist nichts: Zahlen Sie den Betrag selbst aus. Danach lässt sich der Verkauf der Karte nicht mehr erstatten.
+cards-payout-method = Ausgezahlt per
+cards-paid-by-bank = Überweisung
+cards-paid-by-cash = Bargeld aus dem Tresor, nicht aus einer Kasse
+cards-event-corrected = Guthaben korrigiert
+cards-event-reimported = Durch Import aktualisiert
+cards-event-paid-out = Ausgezahlt
+cards-event-extended = Gültigkeit verlängert
+cards-origin-pass = Alle Mehrfachkarten
+cards-filter-status = Status
+cards-filter-kind = Art
+cards-filter-all = Alle
+cards-write-off-expired = Abgelaufene Karten ausbuchen
+cards-write-off-none = Es ist keine abgelaufene Karte mehr auszubuchen.
+cards-write-off-count =
+    { $count ->
+        [one] { $count } abgelaufene Karte hat noch Guthaben.
+       *[other] { $count } abgelaufene Karten haben noch Guthaben.
+    }
+cards-write-off-sum = Die Summe beträgt { $amount }.
+cards-write-off-hint = Die Guthaben werden als Ertrag gebucht, gesperrte Karten ausgenommen. Prüfen Sie vorher, ob Sie abgelaufene Guthaben behalten dürfen.
+cards-not-refundable = Der Verkauf dieser Karte lässt sich nicht erstatten
+cards-fault-range = Dieser Wert liegt außerhalb des erlaubten Bereichs.
+cards-fault-unchanged = Die Karte hat dieses Guthaben bereits.
+cards-fault-reserved = Eine offene Zahlung hat mehr reserviert. Warten Sie, bis sie abgeschlossen ist.
+cards-fault-payout = So viel ist nicht auszahlbar. Reservierte Beträge und durch Korrekturen hinzugefügtes Guthaben sind ausgenommen.
+cards-fault-expiry = Wählen Sie einen Tag nach dem bisherigen Ablauf, der nicht in der Vergangenheit liegt.
+problem-gift-card-changed = Das Guthaben hat sich geändert
+problem-gift-card-changed-words = Es wurde nichts gespeichert. Prüfen Sie Guthaben und Verlauf der Karte und speichern Sie erneut.
+problem-gift-card-not-adjustable = Diese Karte erlaubt die Änderung nicht
+problem-gift-card-not-adjustable-words = Eine unbezahlte, angefochtene oder stornierte Karte lässt sich weder korrigieren noch auszahlen. Vom Team ausgestellte Karten sind nicht auszahlbar.
 card-import-title = Gutscheine und Mehrfachkarten importieren
 card-import-lead = Karten aus Ihrem bisherigen System behalten Code und Guthaben. Eine korrigierte Datei kann unbenutzte Karten aktualisieren, lädt aber keine benutzte Karte auf. Im Testmodus importierte Karten bleiben im Echtbetrieb mit dem importierten Guthaben gültig.
 card-import-limits = CSV oder Excel (.xlsx) mit dem Code jeder Karte und ihrem Guthaben oder ihren Restbesuchen. Bis zu { $max } Zeilen und { $size } MB Text.

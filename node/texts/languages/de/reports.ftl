@@ -49,4 +49,5 @@ distributor-from = Erster Tag der Spielwoche
 distributor-all = Alle Filme:
 distributor-all-types = Alle
 distributor-free = { $type } (frei)
+distributor-pass = { $type } (Mehrfachkarte)
 distributor-tax-unknown = Der Nettobetrag enthält { $amount } aus Tickets ohne erfasste Steuer, etwa importierten. Ziehen Sie deren Steuer selbst ab.

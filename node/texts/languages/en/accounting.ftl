@@ -82,6 +82,7 @@ accounting-account-suspense = Suspense account
 accounting-account-gift-cards = Gift card and pass balances
 accounting-account-gift-cards-granted = Gift cards issued free of charge
 accounting-account-gift-cards-expired = Expired gift cards
+accounting-account-gift-cards-corrected = Gift card corrections
 accounting-account-paid-elsewhere = Collected by the previous system
 accounting-account-imported-sales = Imported sales, including tax
 accounting-account-platform-fee = Platform fee

@@ -26,6 +26,46 @@ cards-event-blocked = Blocked
 cards-event-unblocked = Unblocked
 cards-event-replaced = Code replaced
 cards-event-expired = Written off
+cards-action-extend = Extend the validity
+cards-action-correct = Correct the balance
+cards-action-pay-out = Record a payout
+cards-new-expiry = New last valid day
+cards-new-balance = New balance
+cards-new-visits = New number of visits left
+cards-correct-hint = Include any reserved amount. Afterward, the card’s sale cannot be refunded, and value that you add cannot be paid out.
+cards-payout-amount = Amount paid out
+cards-payout-visits = Visits paid out
+cards-payout-hint = Up to { $amount }. Marquee sends no money, so pay the holder yourself. Afterward, the card’s sale cannot be refunded.
+cards-payout-method = Paid by
+cards-paid-by-bank = Bank transfer
+cards-paid-by-cash = Cash from the safe, not from a till
+cards-event-corrected = Balance corrected
+cards-event-reimported = Updated by an import
+cards-event-paid-out = Paid out
+cards-event-extended = Validity extended
+cards-origin-pass = Any pass
+cards-filter-status = Status
+cards-filter-kind = Kind
+cards-filter-all = All
+cards-write-off-expired = Write off expired cards
+cards-write-off-none = No expired card is left to write off.
+cards-write-off-count =
+    { $count ->
+        [one] { $count } expired card still has a balance.
+       *[other] { $count } expired cards still have a balance.
+    }
+cards-write-off-sum = The total is { $amount }.
+cards-write-off-hint = The balances are booked as income. Blocked cards are left out. Check first whether the law lets you keep expired balances.
+cards-not-refundable = This card’s sale cannot be refunded
+cards-fault-range = This value is out of range.
+cards-fault-unchanged = The card already has this balance.
+cards-fault-reserved = An unfinished payment has reserved more than this. Wait until it ends.
+cards-fault-payout = You cannot pay out this much. Reserved amounts, and value that a correction added, cannot be paid out.
+cards-fault-expiry = Choose a day after the current expiry that is not in the past.
+problem-gift-card-changed = The balance has changed
+problem-gift-card-changed-words = Nothing was saved. Check the card’s current balance and history, then save again.
+problem-gift-card-not-adjustable = This card does not allow that change
+problem-gift-card-not-adjustable-words = An unpaid, disputed or canceled card cannot be corrected or paid out. A card that staff issued cannot be paid out.
 card-import-title = Import gift cards and passes
 card-import-lead = Cards from your previous system keep their codes and balances. A corrected file can update unused cards, but never refills a spent one. Cards imported in test mode stay valid when the shop goes live, with their imported balances.
 card-import-limits = CSV or Excel (.xlsx) with each card’s code, and its balance or visits left. Up to { $max } rows and { $size } MB of text.

@@ -49,4 +49,5 @@ distributor-from = First day of the week
 distributor-all = All films:
 distributor-all-types = All
 distributor-free = { $type } (free)
+distributor-pass = { $type } (pass)
 distributor-tax-unknown = The net amount includes { $amount } from tickets without recorded tax, such as imported ones. Deduct their tax yourself.

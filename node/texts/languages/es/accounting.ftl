@@ -82,6 +82,7 @@ accounting-account-suspense = Partidas pendientes de aplicación
 accounting-account-gift-cards = Saldos de tarjetas regalo y bonos
 accounting-account-gift-cards-granted = Tarjetas regalo emitidas sin cobro
 accounting-account-gift-cards-expired = Tarjetas regalo caducadas
+accounting-account-gift-cards-corrected = Correcciones de tarjetas regalo
 accounting-account-paid-elsewhere = Cobrado por el sistema anterior
 accounting-account-imported-sales = Ventas importadas, con impuestos
 accounting-account-platform-fee = Comisión de la plataforma

@@ -26,6 +26,46 @@ cards-event-blocked = Bloqueada
 cards-event-unblocked = Desbloqueada
 cards-event-replaced = Código sustituido
 cards-event-expired = Dada de baja
+cards-action-extend = Ampliar la validez
+cards-action-correct = Corregir el saldo
+cards-action-pay-out = Registrar un pago al titular
+cards-new-expiry = Nuevo último día de validez
+cards-new-balance = Nuevo saldo
+cards-new-visits = Nuevo número de visitas restantes
+cards-correct-hint = Incluya cualquier importe reservado. Después no se podrá reembolsar la venta de la tarjeta, ni pagar al titular el saldo añadido.
+cards-payout-amount = Importe pagado
+cards-payout-visits = Visitas pagadas
+cards-payout-hint = Hasta { $amount }. Marquee no envía dinero: pague usted al titular. Después no se podrá reembolsar la venta de la tarjeta.
+cards-payout-method = Forma de pago
+cards-paid-by-bank = Transferencia bancaria
+cards-paid-by-cash = Efectivo de la caja fuerte, no de la taquilla
+cards-event-corrected = Saldo corregido
+cards-event-reimported = Actualizada por una importación
+cards-event-paid-out = Pagada al titular
+cards-event-extended = Validez ampliada
+cards-origin-pass = Todos los bonos
+cards-filter-status = Estado
+cards-filter-kind = Tipo
+cards-filter-all = Todos
+cards-write-off-expired = Dar de baja las tarjetas caducadas
+cards-write-off-none = No queda ninguna tarjeta caducada por dar de baja.
+cards-write-off-count =
+    { $count ->
+        [one] { $count } tarjeta caducada aún tiene saldo.
+       *[other] { $count } tarjetas caducadas aún tienen saldo.
+    }
+cards-write-off-sum = El total es { $amount }.
+cards-write-off-hint = Los saldos se contabilizan como ingreso, salvo los de tarjetas bloqueadas. Compruebe antes si la ley le permite quedarse con los saldos caducados.
+cards-not-refundable = No se puede reembolsar la venta de esta tarjeta
+cards-fault-range = Este valor está fuera del intervalo permitido.
+cards-fault-unchanged = La tarjeta ya tiene este saldo.
+cards-fault-reserved = Un pago sin terminar ha reservado más. Espere a que termine.
+cards-fault-payout = No puede pagar tanto. Quedan excluidos los importes reservados y el saldo añadido por una corrección.
+cards-fault-expiry = Elija un día posterior a la caducidad actual que no haya pasado.
+problem-gift-card-changed = El saldo ha cambiado
+problem-gift-card-changed-words = No se ha guardado nada. Revise el saldo y el historial de la tarjeta y vuelva a guardar.
+problem-gift-card-not-adjustable = Esta tarjeta no admite ese cambio
+problem-gift-card-not-adjustable-words = Una tarjeta sin pagar, en disputa o cancelada no se puede corregir ni pagar al titular. Tampoco se puede pagar una emitida por el equipo.
 card-import-title = Importar tarjetas regalo y bonos
 card-import-lead = Las tarjetas de su sistema anterior conservan su código y su saldo. Un archivo corregido puede actualizar las tarjetas sin usar, pero nunca recarga una usada. Las importadas en modo de prueba siguen siendo válidas en producción, con el saldo importado.
 card-import-limits = CSV o Excel (.xlsx) con el código de cada tarjeta y su saldo o sus visitas restantes. Hasta { $max } filas y { $size } MB de texto.

@@ -49,4 +49,5 @@ distributor-from = Primer día de la semana
 distributor-all = Todas las películas:
 distributor-all-types = Todos
 distributor-free = { $type } (gratis)
+distributor-pass = { $type } (bono)
 distributor-tax-unknown = El importe neto incluye { $amount } de entradas sin impuesto registrado, como las importadas. Reste usted su impuesto.

@@ -291,6 +291,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             "GiftCardForm",
             json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),
         ),
+        ("GiftCardWriteOffForm", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
         ("GiftCardChangeForm", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
         ("PromoCodePatch", json!({"currency": currency(), "venue_id": prefixed_id(VenueId::PREFIX)})),
         ("PaymentRecoveryForm", json!({"account": matching_pattern("acct_[A-Za-z0-9_]+", "acct_1A2b3C")})),

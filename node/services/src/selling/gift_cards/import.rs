@@ -7,6 +7,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::cards::{CardAction, CardComparison, CardDifference, ImportedCard, MAX_CARDS_PER_IMPORT};
 use marquee_ledger::{ExtendedOutcome, Money};
 use marquee_state::organizations::Permission;
+use marquee_texts::{Language, Texts};
 use tokio::time::Instant;
 
 use super::management::format_sums;
@@ -111,8 +112,11 @@ impl VenueCards {
         .await;
         self.note_sums("cards imported", &added);
         if !updated.is_empty() {
-            let detail =
-                format!("cards updated: {}, balances changed by {}", updated.len(), format_sums(&updated));
+            let detail = format!(
+                "cards updated: {}, balances changed by {}",
+                updated.len(),
+                format_sums(Texts::for_language(Language::English), &updated)
+            );
             audit_notes::note_change(Some(self.seller), detail);
         }
         result.updated = updated.len();

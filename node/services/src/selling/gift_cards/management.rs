@@ -1,13 +1,14 @@
-//! The use cases of staff: finding, issuing and changing cards.
+//! The use cases of staff: finding and issuing cards, and writing off the expired ones.
 
 use std::collections::BTreeMap;
 
 use marquee_cluster::audit_notes;
-use marquee_cluster::queries::cards::CardSelection;
+use marquee_cluster::queries::cards::{CardFilter, CardSelection};
 use marquee_compile_once::compile_once;
 use marquee_ledger::card_products::VISITS_MAX;
 use marquee_ledger::cards::{
-    CardAction, CardCode, CardCommand, CardEntry, CardState, CardTerms, CreditSource, PassTerms,
+    CardAction, CardCode, CardCommand, CardEntry, CardRefusal, CardState, CardStatus, CardTerms,
+    MAX_CARDS_PER_WRITE_OFF, PassTerms,
 };
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{
@@ -15,46 +16,22 @@ use marquee_ledger::{
 };
 use marquee_state::organizations::{Denial, Permission, Resource};
 use marquee_texts::{Language, Texts};
-use serde::Deserialize;
-use utoipa::ToSchema;
 
-use super::query_cards;
+use super::{CardChange, query_cards};
 use crate::selling::use_cases::{random_secret, validate_required_reason};
-use crate::{Problem, RequestContext};
+use crate::{Problem, RequestContext, kinds};
 
 const SUFFIX_CHARS_MAX: usize = 4;
-
-/// A change to a card.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-#[non_exhaustive]
-pub enum CardChange {
-    /// Stops the card from paying.
-    Block,
-    /// Lifts a block.
-    Unblock,
-    /// Gives the card a new code, and unblocks it.
-    Replace,
-    /// Ends the card's validity, and books its balance as income.
-    WriteOff,
-}
+/// The number of expired cards that one query returns.
+const EXPIRED_BATCH: usize = 1_000;
+/// The number of cards that one request writes off.
+const WRITE_OFFS_MAX: usize = 5_000;
 
 /// One seller's cards at one venue. Each method checks the caller's permission.
 #[derive(Debug, Clone, Copy)]
 pub struct VenueCards {
     pub(super) venue: u32,
     pub(super) seller: OrganizationId,
-}
-
-impl CardChange {
-    /// Returns the permission that the change requires.
-    #[must_use]
-    pub const fn permission(self) -> Permission {
-        match self {
-            Self::Block | Self::Unblock | Self::Replace => Permission::Refund,
-            Self::WriteOff => Permission::SettleBalances,
-        }
-    }
 }
 
 impl VenueCards {
@@ -82,6 +59,22 @@ impl VenueCards {
         before: Option<CardId>,
         limit: usize,
     ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
+        self.find_with(context, search, &CardFilter::default(), before, limit).await
+    }
+
+    /// Like [`find`](Self::find), with a filter. A whole code finds its card despite the filter.
+    ///
+    /// # Errors
+    /// If the caller may not refund, or the venue does not respond.
+    #[compile_once]
+    pub async fn find_with(
+        &self,
+        context: &RequestContext,
+        search: &str,
+        filter: &CardFilter,
+        before: Option<CardId>,
+        limit: usize,
+    ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
         self.authorize(context, Permission::Refund)?;
         if let Some(code) = CardCode::parse(search) {
             let selection = CardSelection::Code { entered: code.credential(""), is_online: false };
@@ -92,7 +85,89 @@ impl VenueCards {
             }
         }
         let suffix = CardCode::parse(search).map_or_else(|| search.to_uppercase(), |code| code.reveal());
-        let selection = CardSelection::List { seller: self.seller, suffix, before, limit };
+        self.read_list(context, suffix, filter, before, limit).await
+    }
+
+    /// Returns the newest cards that pass the filter, and the next page's `before`.
+    ///
+    /// # Errors
+    /// If the caller may not settle balances, or the venue does not respond.
+    #[compile_once]
+    pub async fn list(
+        &self,
+        context: &RequestContext,
+        filter: &CardFilter,
+        before: Option<CardId>,
+        limit: usize,
+    ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
+        self.authorize(context, Permission::SettleBalances)?;
+        self.read_list(context, String::new(), filter, before, limit).await
+    }
+
+    /// Returns the id and balance of each card that [awaits its write-off](CardState::awaits_write_off).
+    ///
+    /// # Errors
+    /// See [`list`](Self::list).
+    #[compile_once]
+    pub async fn expired(&self, context: &RequestContext) -> Result<Vec<(CardId, Money)>, Problem> {
+        let filter = CardFilter::new(CardStatus::Expired.name().to_owned(), String::new());
+        let mut expired = Vec::new();
+        let mut before = None;
+        loop {
+            let (cards, next) = self.list(context, &filter, before, EXPIRED_BATCH).await?;
+            for CardState { card, .. } in cards.into_iter().filter(CardState::awaits_write_off) {
+                expired.push((card.id, Money { amount: card.balance, currency: card.currency }));
+            }
+            if next.is_none() {
+                return Ok(expired);
+            }
+            before = next;
+        }
+    }
+
+    /// Writes off up to 5,000 [expired](Self::expired) cards. Returns their number, and the number that remains.
+    ///
+    /// # Errors
+    /// If the caller may not write off a card, the reason is invalid, or the venue does not respond.
+    #[compile_once]
+    pub async fn write_off_expired(
+        &self,
+        context: &RequestContext,
+        reason: &str,
+    ) -> Result<(usize, usize), Problem> {
+        let mut ids: Vec<CardId> =
+            self.expired(context).await?.into_iter().map(|(id, _balance)| id).collect();
+        context.require_capability(CardChange::WriteOff.capability(), self.seller)?;
+        let reason = validate_required_reason(reason)?;
+        let remaining = ids.len().saturating_sub(WRITE_OFFS_MAX);
+        ids.truncate(WRITE_OFFS_MAX);
+        let mut written_off = Vec::new();
+        for batch in ids.chunks(MAX_CARDS_PER_WRITE_OFF) {
+            let outcome = self
+                .submit(context, None, CardAction::WriteOffExpired(batch.to_vec()), reason.clone())
+                .await?;
+            let ExtendedOutcome::CardsWrittenOff(balances) = outcome else {
+                return Err(Problem::unexpected(&outcome));
+            };
+            written_off.extend(balances);
+        }
+        self.note_sums("expired cards written off", &written_off);
+        Ok((written_off.len(), remaining))
+    }
+
+    async fn read_list(
+        self,
+        context: &RequestContext,
+        suffix: String,
+        filter: &CardFilter,
+        before: Option<CardId>,
+        limit: usize,
+    ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
+        let mut selection = CardSelection::List { seller: self.seller, suffix, before, limit };
+        // A leader of an older version knows only the plain list.
+        if *filter != CardFilter::default() {
+            selection = CardSelection::Filtered(Box::new(selection), filter.clone());
+        }
         let page = query_cards(context.replica(), self.venue, selection).await?;
         Ok((page.cards, page.next))
     }
@@ -121,8 +196,11 @@ impl VenueCards {
 
     /// Adds the number and the sum of `amounts` to the audit log.
     pub(super) fn note_sums(self, label: &str, amounts: &[Money]) {
-        let sums =
-            if amounts.is_empty() { String::new() } else { format!(", worth {}", format_sums(amounts)) };
+        let sums = if amounts.is_empty() {
+            String::new()
+        } else {
+            format!(", worth {}", format_sums(Texts::for_language(Language::English), amounts))
+        };
         audit_notes::note_change(Some(self.seller), format!("{label}: {}{sums}", amounts.len()));
     }
 
@@ -135,7 +213,7 @@ impl VenueCards {
         Ok(())
     }
 
-    async fn change(
+    pub(super) async fn change(
         self,
         context: &RequestContext,
         key: Option<RequestKey>,
@@ -157,9 +235,15 @@ impl VenueCards {
         action: CardAction,
         reason: String,
     ) -> Result<ExtendedOutcome, Problem> {
+        let pointer = if matches!(action, CardAction::Correct(..)) { "/balance" } else { "/amount" };
         let mut command = CardCommand::new(self.venue, self.seller, action, context.account()?.account);
         command.reason = reason;
-        submit(context, key, ExtendedCommand::Card(Box::new(command))).await
+        match context.replica().submit_extended(key, ExtendedCommand::Card(Box::new(command))).await?.result {
+            Ok(outcome) => Ok(outcome),
+            Err(ExtendedRefusal::Card { reason, .. }) => Err(staff_problem(reason, pointer)),
+            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
+            Err(other) => Err(Problem::unexpected(&other)),
+        }
     }
 }
 
@@ -195,70 +279,30 @@ pub async fn load_card(context: &RequestContext, id: CardId) -> Result<(CardStat
     Ok((state, page.history))
 }
 
-/// Changes a card, and returns it.
-///
-/// # Errors
-/// If there is no such card, the caller lacks the [permission](CardChange::permission), or the reason is invalid.
-#[compile_once]
-pub async fn change_card(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    id: CardId,
-    change: CardChange,
-    reason: &str,
-) -> Result<CardState, Problem> {
-    let cards = venue_cards_of(&load_card(context, id).await?.0)?;
-    cards.authorize(context, change.permission())?;
-    let (action, verb) = match change {
-        CardChange::Block => (CardAction::SetBlocked(id, true), "blocked"),
-        CardChange::Unblock => (CardAction::SetBlocked(id, false), "unblocked"),
-        CardChange::Replace => (CardAction::Replace(id, random_secret()), "replaced the code of"),
-        CardChange::WriteOff => (CardAction::Expire(id), "wrote off"),
-    };
-    cards.change(context, key, action, verb, reason).await
-}
-
-/// Pays an authorized refund into a new card. The buyer's e-mail and booking page have its code.
-pub(crate) async fn refund_to_credit(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    source: CreditSource,
-) -> Result<(), Problem> {
-    context.replica().context().traces.record(source.order());
-    submit(
-        context,
-        key,
-        ExtendedCommand::RefundToCredit { source: Box::new(source), secret: random_secret() },
-    )
-    .await?;
-    audit_notes::note_change(None, "refunded as credit".to_owned());
-    Ok(())
-}
-
-async fn submit(
-    context: &RequestContext,
-    key: Option<RequestKey>,
-    command: ExtendedCommand,
-) -> Result<ExtendedOutcome, Problem> {
-    match context.replica().submit_extended(key, command).await?.result {
-        Ok(outcome) => Ok(outcome),
-        Err(ExtendedRefusal::Card { reason, .. }) => Err(reason.into()),
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        Err(other) => Err(Problem::unexpected(&other)),
-    }
-}
-
-/// Returns the sum in each currency, for the audit log.
-pub(super) fn format_sums(amounts: &[Money]) -> String {
+/// Returns the sum in each currency.
+#[must_use]
+pub fn format_sums(texts: Texts, amounts: &[Money]) -> String {
     let mut sums = BTreeMap::<_, i64>::new();
     for money in amounts {
         *sums.entry(money.currency).or_default() += money.amount;
     }
-    let texts = Texts::for_language(Language::English);
-    sums.into_iter().map(|(currency, sum)| texts.money(sum, currency)).collect::<Vec<_>>().join(" and ")
+    sums.into_iter().map(|(currency, sum)| texts.money(sum, currency)).collect::<Vec<_>>().join(" + ")
 }
 
-fn venue_cards_of(state: &CardState) -> Result<VenueCards, Problem> {
+/// `pointer` names the amount of the refused change.
+fn staff_problem(refusal: CardRefusal, pointer: &str) -> Problem {
+    if let CardRefusal::Unusable(status) = refusal {
+        Problem::new(kinds::GIFT_CARD_NOT_ADJUSTABLE).detail(format!("the card is {}", status.name()))
+    } else if refusal == CardRefusal::Invalid {
+        Problem::invalid(pointer, "is out of range")
+    } else if refusal == CardRefusal::PartialVisit {
+        Problem::invalid(pointer, &refusal.to_string())
+    } else {
+        refusal.into()
+    }
+}
+
+pub(super) fn venue_cards_of(state: &CardState) -> Result<VenueCards, Problem> {
     let seller = state.card.seller.ok_or_else(|| Problem::not_found("card"))?;
     Ok(VenueCards { venue: state.card.id.partition(), seller })
 }

@@ -2,11 +2,13 @@
 //!
 //! A code is hashed as soon as it is parsed, and no problem repeats it, so it reaches no command or log.
 
+mod changes;
 mod clerks;
 mod entry;
 mod import;
 mod management;
 mod own_cards;
+mod refunds;
 
 use marquee_cluster::queries::cards::{CardSelection, CardsPage, CardsQuery};
 use marquee_cluster::replica::{Failure, Replica};
@@ -14,13 +16,15 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
 
+pub use self::changes::{CardChange, CardChangeValues, change_card, change_card_with};
 pub use self::clerks::{count_preprinted_code, find_card_for_clerk};
 pub(crate) use self::entry::enter_cards;
 pub use self::entry::{card_balance, quote_cards};
 pub use self::import::CardImport;
-pub(crate) use self::management::refund_to_credit;
-pub use self::management::{CardChange, VenueCards, change_card, load_card, with_visits};
+pub use self::management::{VenueCards, format_sums, load_card, with_visits};
 pub use self::own_cards::own_cards;
+pub(crate) use self::refunds::refund_to_credit;
+pub use self::refunds::{credit_restriction, explain_used_card};
 use crate::{Problem, kinds};
 
 /// Parses a typed or scanned code.
@@ -61,6 +65,15 @@ impl From<CardRefusal> for Problem {
             CardRefusal::TooMany => Self::new(kinds::TOO_MANY_GIFT_CARDS),
             CardRefusal::Invalid => Self::invalid("/amount", "is out of range"),
             CardRefusal::CodeTaken => Self::new(kinds::ALREADY_EXISTS).detail(refusal.to_string()),
+            CardRefusal::BalanceChanged => Self::new(kinds::GIFT_CARD_CHANGED),
+            CardRefusal::StaffIssued => {
+                Self::new(kinds::GIFT_CARD_NOT_ADJUSTABLE).detail(refusal.to_string())
+            }
+            CardRefusal::Reserved => Self::invalid("/balance", &refusal.to_string()),
+            CardRefusal::PayoutLimit | CardRefusal::PartialVisit => {
+                Self::invalid("/amount", &refusal.to_string())
+            }
+            CardRefusal::NotExtended => Self::invalid("/expires_at", &refusal.to_string()),
             other => Self::unexpected(&other),
         }
     }

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::messaging::email_delivery;
 use crate::quotas::Quotas;
-use crate::selling::gift_cards::refund_to_credit;
+use crate::selling::gift_cards::{explain_used_card, refund_to_credit};
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// The default reason for a buyer's cancellation, as stored in the ledger.
@@ -73,22 +73,23 @@ pub async fn cancel_tickets(
     let default_reason = if by.is_some() { CANCELLED_BY_ORGANIZER } else { CANCELLED_BY_BUYER };
     let reason = validate_reason(reason.unwrap_or(default_reason))?;
     let cancellation = Cancellation { order: id, tickets, ground, reason, by, frees_used_seats };
-    match refund {
+    let result = match refund {
         Some(refund) if is_credit => {
             refund_to_credit(
                 context,
                 key,
                 CreditSource::Refund(RefundCommand::Cancel { cancellation, refund }),
             )
-            .await?
+            .await
         }
-        None if is_credit => refund_to_credit(context, key, CreditSource::Cancellation(cancellation)).await?,
+        None if is_credit => refund_to_credit(context, key, CreditSource::Cancellation(cancellation)).await,
         Some(refund) => {
-            context.selling().submit_refund(key, RefundCommand::Cancel { cancellation, refund }).await?
+            let command = RefundCommand::Cancel { cancellation, refund };
+            context.selling().submit_refund(key, command).await.map_err(Problem::from)
         }
-        None => context.selling().submit_cancellation(key, cancellation).await?,
-    }
-    Ok(())
+        None => context.selling().submit_cancellation(key, cancellation).await.map_err(Problem::from),
+    };
+    result.map_err(|problem| explain_used_card(context.replica(), Some(id), false, problem))
 }
 
 /// Withdraws an order that awaits a bank transfer. Does nothing if it has since been paid or has expired.
@@ -180,6 +181,7 @@ pub async fn refund_order(
     let RefundInput { amount, tickets, lines, reason, is_credit } = input;
     let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::Refund])?;
     let (tickets, reason, by) = (selected_tickets(tickets)?, validate_reason(&reason)?, context.account_id());
+    let explain = |problem: Problem| explain_used_card(context.replica(), Some(id), false, problem);
     let command = match lines {
         Some(_) if !tickets.is_empty() => {
             return Err(Problem::invalid("/lines", "cannot be combined with \"tickets\""));
@@ -195,14 +197,18 @@ pub async fn refund_order(
             RefundCommand::Lines { order: id, lines, amount, reason, by }
         }
         None if tickets.is_empty() && !is_credit => {
-            return Ok(context.selling().refund(key, id, amount, reason, by).await?);
+            return context
+                .selling()
+                .refund(key, id, amount, reason, by)
+                .await
+                .map_err(|error| explain(error.into()));
         }
         None => RefundCommand::Reduce { order: id, tickets, amount, reason, by },
     };
     if is_credit {
-        return refund_to_credit(context, key, CreditSource::Refund(command)).await;
+        return refund_to_credit(context, key, CreditSource::Refund(command)).await.map_err(explain);
     }
-    Ok(context.selling().submit_refund(key, command).await?)
+    context.selling().submit_refund(key, command).await.map_err(|error| explain(error.into()))
 }
 
 /// A change of an order's buyer by staff. Fields that are `None` keep their values.
