@@ -206,6 +206,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::RestorePoint(_)
             | ExtendedQuery::RetainedData(_)
             | ExtendedQuery::ReservationSearch(_)
+            | ExtendedQuery::Lookup(_)
             | ExtendedQuery::SalesPauses(_) => false,
         }
     }

@@ -121,6 +121,7 @@ extended_queries! {
     RepairReport(crate::self_repair::RepairReportQuery),
     WaitingInvoices(super::invoices::IndexedWaitingInvoices),
     ReservationSearch(super::reservations::IndexedReservations),
+    Lookup(super::lookup::LookupQuery),
 }
 
 impl ExtendedQuery {

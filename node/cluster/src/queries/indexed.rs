@@ -135,7 +135,7 @@ impl Replica {
         (answers, gaps)
     }
 
-    fn split_by_group(&self, selection: &Selection) -> Vec<Selection> {
+    pub(super) fn split_by_group(&self, selection: &Selection) -> Vec<Selection> {
         let mut groups = BTreeMap::<GroupId, Vec<u32>>::new();
         for &venue in &selection.venues {
             groups
@@ -147,7 +147,7 @@ impl Replica {
     }
 
     #[compile_once]
-    async fn query_leaders(&self, queries: Vec<ExtendedQuery>) -> Vec<(Vec<u32>, Option<Bytes>)> {
+    pub(super) async fn query_leaders(&self, queries: Vec<ExtendedQuery>) -> Vec<(Vec<u32>, Option<Bytes>)> {
         join_all(
             queries.into_iter().map(|query| async move { (query.sold(), self.query_leader(query).await) }),
         )

@@ -27,6 +27,7 @@ pub mod extras;
 pub mod indexed;
 pub mod invoices;
 pub mod kills;
+pub mod lookup;
 pub mod messages;
 pub mod order_imports;
 pub mod order_list;

@@ -36,6 +36,20 @@ pub struct ReservationMatch {
     pub expires_at_ms: u64,
 }
 
+impl ReservationMatch {
+    /// Describes a reservation and its hold.
+    #[must_use]
+    pub fn new(customer: &Reservation, hold: &Hold) -> Self {
+        Self {
+            performance: hold.performance,
+            name: customer.name.clone(),
+            phone: customer.phone.clone(),
+            tickets: hold.places.len(),
+            expires_at_ms: hold.expires_at_ms,
+        }
+    }
+}
+
 impl ReservationQuery {
     /// Creates the query for a text as it was typed.
     #[must_use]
@@ -64,6 +78,23 @@ impl ReservationQuery {
         }
         Ok(matches)
     }
+
+    pub(super) fn in_venues(
+        &self,
+        selection: &Selection,
+        index: &SalesIndex,
+        ledger: &Reader<'_>,
+    ) -> Result<Vec<(HoldId, Reservation, Hold)>, Failure> {
+        let mut performances = BTreeSet::<PerformanceId>::new();
+        for id in index.reserved_holds(&selection.venues)? {
+            performances.extend(ledger.hold(id)?.map(|hold| hold.performance));
+        }
+        let mut matches = Vec::new();
+        for performance in performances {
+            matches.extend(self.in_performance(ledger, performance)?);
+        }
+        Ok(matches)
+    }
 }
 
 impl IndexQuery for ReservationQuery {
@@ -75,24 +106,8 @@ impl IndexQuery for ReservationQuery {
         index: &SalesIndex,
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
-        let ledger = state.ledger()?;
-        let mut performances = BTreeSet::<PerformanceId>::new();
-        for id in index.reserved_holds(&selection.venues)? {
-            performances.extend(ledger.hold(id)?.map(|hold| hold.performance));
-        }
-        let mut matches = Vec::new();
-        for performance in performances {
-            for (_id, customer, hold) in self.in_performance(&ledger, performance)? {
-                matches.push(ReservationMatch {
-                    performance,
-                    name: customer.name,
-                    phone: customer.phone,
-                    tickets: hold.places.len(),
-                    expires_at_ms: hold.expires_at_ms,
-                });
-            }
-        }
-        Ok(matches)
+        let matches = self.in_venues(selection, index, &state.ledger()?)?;
+        Ok(matches.iter().map(|(_id, customer, hold)| ReservationMatch::new(customer, hold)).collect())
     }
 
     fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {

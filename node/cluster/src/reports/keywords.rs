@@ -1,6 +1,7 @@
 //! Matches what staff type against orders, reservations and conversations.
 
 use marquee_search::fold::fold;
+use marquee_state::sales_index::views::phones::{PHONE_DIGITS_MIN, share_phone_number};
 use marquee_state::sales_index::views::terms::{
     Person, is_unspaced_script, join_words, spells_umlaut, word_suffixes,
 };
@@ -11,8 +12,6 @@ use serde::{Deserialize, Serialize};
 const SHORT_KEYWORD_CHARS_MAX: usize = 2;
 /// Minimum length at which another spelling matches part of a word. Otherwise `Joe` would find `John`.
 const PARTIAL_SPELLING_CHARS_MIN: usize = 4;
-/// Minimum number of digits that identify a telephone number without its country code.
-const PHONE_DIGITS_MIN: usize = 6;
 /// The number of keywords that are tried as the start of a name. The others must match all the same.
 pub(super) const NAME_KEYWORDS_MAX: usize = 8;
 /// The length of a seat such as `C112`. The second part of a booking number is longer.
@@ -87,19 +86,20 @@ impl Keywords {
     /// grouped differently, and either side may lack the country code.
     #[must_use]
     pub fn matches_contact(&self, name: &str, phone: &str) -> bool {
+        let is_same_number = share_phone_number(&self.0.join(" "), phone);
         let (name, phone) = (fold(name), fold(phone));
         let stored: String = phone.chars().filter(char::is_ascii_digit).collect();
         let text = format!("{name} {phone} {stored}");
-        let (numbers, words): (Vec<String>, Vec<String>) =
+        let (numbers, mut words): (Vec<String>, Vec<String>) =
             self.0.iter().cloned().partition(|keyword| keyword.bytes().all(|byte| byte.is_ascii_digit()));
+        words.retain(|word| !is_same_number || !["x", "ext"].contains(&word.trim_matches(char::is_numeric)));
         let typed = numbers.concat();
         // Leading zeros are a trunk or international prefix.
         let (typed, stored) = (typed.trim_start_matches('0'), stored.trim_start_matches('0'));
-        let is_same_number = typed.len().min(stored.len()) >= PHONE_DIGITS_MIN
-            && (stored.contains(typed) || typed.ends_with(stored));
+        let is_part_of_number = typed.len() >= PHONE_DIGITS_MIN && stored.contains(typed);
         let names = [name];
         self.matches_with_names(&text, &names)
-            || (is_same_number && Self(words).matches_with_names(&text, &names))
+            || ((is_same_number || is_part_of_number) && Self(words).matches_with_names(&text, &names))
     }
 }
 
@@ -219,6 +219,7 @@ mod tests {
             ("01715550123", "0171 555 01 23", true),
             ("+49 171 5550123", "0171/5550123", true),
             ("0171 5550123", "Jörg +49 171 5550123", true),
+            ("+49 (0)171 5550123", "0171 5550123 ext. 4", true),
             ("0171 5550123", "Anna 01715550123", false),
             ("0171 5550123", "01715550124", false),
             ("", "01715550123", false),

@@ -6,6 +6,7 @@
 pub mod book_sums;
 pub mod customer_list;
 mod keywords;
+pub(crate) mod name_cost;
 mod name_search;
 pub(crate) mod order_listing;
 pub mod order_rate;
@@ -14,6 +15,7 @@ pub(crate) mod purchase_rows;
 mod references;
 pub mod revenue;
 pub mod sales;
+pub(crate) mod similar_names;
 
 /// Maximum number of orders that one request scans.
 pub const MAX_SCANNED_ORDERS: usize = 20_000;

@@ -63,7 +63,7 @@ struct Matcher<'l> {
     filter: &'l OrderFilter,
     lists: Vec<OrderList>,
     words: Keywords,
-    /// The orders that the query names by number.
+    /// The orders that the query names by their number or a phone number.
     referenced: Vec<Recency>,
     /// `None` if the search does not use the index of names.
     names: Option<NameSearch>,
@@ -180,8 +180,10 @@ impl Listing<'_, '_> {
 
     fn add_referenced(&mut self, selection: &Selection) -> Result<(), Failure> {
         let mut candidates = Vec::new();
-        for order in referenced_orders(self.index, self.ledger, &selection.venues, &self.query.filter.words)?
-        {
+        let text = &self.query.filter.words;
+        let mut orders = referenced_orders(self.index, self.ledger, &selection.venues, text)?;
+        orders.extend(self.ledger.orders(&self.index.orders_by_phone(&selection.venues, text)?)?);
+        for order in orders {
             let seller = match self.index.scope_of(order.performance)? {
                 Some(scope) => Some(scope.seller),
                 None => self.ledger.event_seller(order.id.partition(), order.event)?.organization,
