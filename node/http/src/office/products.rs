@@ -3,15 +3,17 @@
 use marquee_ledger::card_products::CardProductKind;
 use marquee_ledger::cards::{CardRefusal, CardState, CardStatus};
 use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::office::OfficeRefusal;
-use marquee_ledger::packages::{PackageKind, PackageOffer};
+use marquee_ledger::packages::{PackageKind, PackageOffer, Renewal};
 use marquee_ledger::{Currency, PackageId, PerformanceId, RenewalId};
 use marquee_services::office::{office_level, read_ledger, search};
 use marquee_services::selling::gift_cards::{find_card_for_clerk, parse_code};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::customers::contact_for_clerk;
 use super::fields::NAME_CHARS_MAX;
 use super::offices::OfficePrice;
 use super::staff::office_venue;
@@ -22,6 +24,7 @@ use crate::catalog::halls::run_blocking;
 use crate::extract::{Json, PagedList, Pagination, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
+use crate::selling::contacts::ContactBody;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
@@ -91,6 +94,10 @@ struct TillRenewal {
     id: RenewalId,
     /// The subscriber's name, or else their e-mail address.
     name: String,
+    /// The subscriber's e-mail address; may be empty.
+    email: String,
+    /// The subscriber's newest contact details at the venue.
+    contact: ContactBody,
     /// Last season's seats.
     seats: Vec<TillRenewalSeat>,
 }
@@ -209,9 +216,10 @@ async fn find_till_renewals(
     let venue = own_venue(&at)?;
     let words: String = q.unwrap_or_default().chars().take(NAME_CHARS_MAX).collect();
     let package = read_ledger(&at.app.replica, |ledger| ledger.package(package_id))?;
-    let performance = package
+    let package = package
         .filter(|package| package.id.partition() == venue)
-        .and_then(|package| package.definition.performances.last().copied());
+        .ok_or_else(|| Problem::not_found("package"))?;
+    let performance = package.definition.performances.last().copied();
     let map = SeatResolver::for_published_or_draft(
         &at.app,
         performance.ok_or_else(|| Problem::not_found("package"))?,
@@ -231,12 +239,22 @@ async fn find_till_renewals(
         };
         TillRenewalSeat { id: id.to_string(), place: format_seat(at.texts, &map, place), concession }
     };
-    let items = found.into_iter().map(|renewal| TillRenewal {
-        id: renewal.id,
-        name: if renewal.buyer.name.is_empty() { renewal.buyer.email } else { renewal.buyer.name },
-        seats: renewal.seats.into_iter().map(seat).collect(),
-    });
-    Ok(axum::Json(PagedList::new(items.collect(), next)))
+    let mut items = Vec::new();
+    for Renewal { id, buyer, seats, .. } in found {
+        items.push(TillRenewal {
+            id,
+            contact: contact_for_clerk(
+                &at.app,
+                package.seller,
+                CustomerRecord::Renewal(package_id, id),
+                &buyer,
+            )?,
+            name: if buyer.name.is_empty() { buyer.email.clone() } else { buyer.name },
+            email: buyer.email,
+            seats: seats.into_iter().map(seat).collect(),
+        });
+    }
+    Ok(axum::Json(PagedList::new(items, next)))
 }
 
 /// Check a gift card or pass at a till

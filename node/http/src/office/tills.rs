@@ -294,8 +294,6 @@ pub(super) struct TillContext {
     pub(super) clerk: AuthorizedStaff,
     pub(super) key: IdempotencyKey,
     pub(super) texts: Texts,
-    /// The details to store with a sale.
-    contact: ContactInput,
 }
 
 type ReceiptResponse = Result<(StatusCode, axum::Json<TillReceiptBody>), Problem>;
@@ -317,7 +315,6 @@ impl axum::extract::FromRequestParts<App> for TillContext {
             clerk,
             key: IdempotencyKey::from_request_parts(parts, app).await?,
             texts,
-            contact: ContactInput::default(),
         })
     }
 }
@@ -342,7 +339,16 @@ impl TillContext {
     }
 
     async fn submit_operation(self, operation: Operation, shop: Option<SeatResolver>) -> ReceiptResponse {
-        let Self { app, till, clerk, key, texts, contact } = self;
+        self.submit_for_customer(operation, shop, ContactInput::default()).await
+    }
+
+    async fn submit_for_customer(
+        self,
+        operation: Operation,
+        shop: Option<SeatResolver>,
+        contact: ContactInput,
+    ) -> ReceiptResponse {
+        let Self { app, till, clerk, key, texts } = self;
         let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
         let job = tills::device_job(configured_devices(&app, till), texts.language().tag());
         let result =
@@ -456,10 +462,8 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
     params(("id" = String, Path, description = "The till's id")),
     responses((status = 201, description = "The receipt, with the booking and its codes", body = TillReceiptBody)),
 )]
-async fn record_transaction(mut at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
-    if let Some(sale) = form.sale.as_ref().filter(|_sale| !form.is_exchange) {
-        at.contact = sale.contact.to_input()?;
-    }
+async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
+    let contact = form.sale.as_ref().map(|sale| sale.contact.to_input()).transpose()?.unwrap_or_default();
     let (mut sale, shop) =
         form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?.unzip();
     let note = validate_line(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
@@ -491,7 +495,7 @@ async fn record_transaction(mut at: TillContext, Json(form): Json<TransactionFor
     let back = form.back.map(ReturnForm::into_return);
     let trade = Box::new(TillTransaction { sale, back: back.transpose()?, tender, expected: form.expected });
     if !form.is_exchange {
-        return at.submit_operation(Operation::Trade(trade), shop).await;
+        return at.submit_for_customer(Operation::Trade(trade), shop, contact).await;
     }
     let (order, performance) =
         (trade.back.as_ref().map(|back| back.order), trade.sale.as_ref().map(|sale| sale.performance));
@@ -511,7 +515,7 @@ async fn record_transaction(mut at: TillContext, Json(form): Json<TransactionFor
     responses((status = 201, description = "The receipt", body = TillReceiptBody)),
 )]
 async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -> ReceiptResponse {
-    let TillContext { app, till, clerk, key, texts, .. } = at;
+    let TillContext { app, till, clerk, key, texts } = at;
     let tender = match form.tender {
         SettlementTender::Cash => Tender::Cash { given: form.given },
         SettlementTender::Card => Tender::Card,
