@@ -109,6 +109,8 @@ struct CardImportDifference {
     line: usize,
     /// Id of the card.
     card_id: String,
+    /// The last characters of its code.
+    suffix: String,
     /// The values that differ: `balance`, `expires`, `pin` or `visits`.
     fields: Vec<String>,
     /// The card's current balance.
@@ -203,6 +205,7 @@ impl CardImportDifference {
         Self {
             line,
             card_id: difference.card.id.to_string(),
+            suffix: difference.card.suffix().to_owned(),
             fields: fields.map(|(_field, name)| name.to_owned()).collect(),
             balance: OrderImportAmount::new(difference.card.balance, difference.card.currency),
             file_balance: OrderImportAmount::new(row.terms.amount, row.terms.currency),

@@ -6,7 +6,7 @@ import { word } from "./import-form.js";
 /**
  * @typedef {{line: number, cells: Record<string, string>}} Sample
  * @typedef {{name: string, example: string}} UnusedColumn
- * @typedef {{line: number, card_id: string, fields: string[], balance: Amount, file_balance: Amount, can_update: boolean}} Difference
+ * @typedef {{line: number, card_id: string, suffix: string, fields: string[], balance: Amount, file_balance: Amount, can_update: boolean}} Difference
  * @typedef {{currency: string, decimal: string}} Amount
  */
 
@@ -33,9 +33,9 @@ export function sampleTable(rows) {
 
 /** @param {Difference[]} differences @returns {Node[]} */
 export function differenceTable(differences) {
-  const body = differences.map(({ line, card_id: id, fields, balance, file_balance: fileBalance, can_update: canUpdate }) => [
+  const body = differences.map(({ line, card_id: id, suffix, fields, balance, file_balance: fileBalance, can_update: canUpdate }) => [
     String(line),
-    make("a", { href: `/organizer/gift-cards/${id}`, target: "_blank" }, word(canUpdate ? "card-unused" : "card-used")),
+    make("a", { href: `/organizer/gift-cards/${id}`, target: "_blank" }, `${word(canUpdate ? "card-unused" : "card-used")} …${suffix}`),
     selects.filter(({ dataset }) => fields.includes(dataset.field)).map(fieldLabel).join(", "),
     formatAmount(balance),
     formatAmount(fileBalance),

@@ -26,6 +26,8 @@ const language = document.documentElement.lang;
 const mapping = /** @type {HTMLDetailsElement} */ (document.getElementById("import-columns"));
 const allFields = document.getElementById("import-all-fields");
 const importList = document.getElementById("import-list");
+/** The column names of the last preview, as JSON. */
+let previewedHeader = "";
 
 chooser.addEventListener("input", () => {
   mapping.hidden = true;
@@ -39,6 +41,7 @@ form.addEventListener("submit", (event) => {
 });
 listImports();
 
+/** @returns {Promise<Node[]>} */
 async function preview() {
   const [chosen] = Array.from(chooser.files);
   if (chosen.size > Number(form.dataset.bytesMax)) return [notice(word("too-large"))];
@@ -54,6 +57,13 @@ async function preview() {
   const upload = { file, params };
   try {
     const result = await send(upload, { dry_run: "true" });
+    const header = JSON.stringify(result.header);
+    // A corrected file keeps the columns that were chosen for its predecessor.
+    if (mapping.hidden && header === previewedHeader && selects.some(({ dataset, value }) => value !== result.columns[dataset.field])) {
+      mapping.hidden = false;
+      return await preview();
+    }
+    previewedHeader = header;
     showMapping(result);
     showUnusedColumns(result.unused_columns, result.header, !result.source);
     showValues(result.values);
