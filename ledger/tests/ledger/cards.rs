@@ -15,10 +15,11 @@ use marquee_ledger::checkout::Checkout;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty, Holder, PaymentResult, Secret};
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::discarded::DiscardedCommand;
+use marquee_ledger::documents::{InvoiceRequest, InvoiceSettings, IssueMode, MissingContent};
 use marquee_ledger::exchange::{ExchangeRefusal, ExchangeRequest};
 use marquee_ledger::ids::CardId;
 use marquee_ledger::office::OfficeOutcome;
-use marquee_ledger::order::{GatewayRefundState, OrderStatus, RefundStatus};
+use marquee_ledger::order::{Buyer, GatewayRefundState, OrderStatus, RefundStatus};
 use marquee_ledger::pricing::{FeeScope, PricingRefusal, SalesRules};
 use marquee_ledger::rollback::RollbackCause;
 use marquee_ledger::rules::Prohibition;
@@ -453,6 +454,79 @@ fn the_new_buyer_of_an_order_does_not_get_its_credit() {
     shop.apply(Command::ChangeBuyer(change)).unwrap();
     let state = shop.find(&sent, true).unwrap();
     assert_eq!((state.available, state.card.code_for_buyer()), (1_000, None));
+}
+
+#[test]
+fn an_account_has_its_credit_and_the_passes_whose_current_code_it_entered() {
+    const ANN: AccountId = AccountId(77);
+    let mut shop = Shop::new();
+    let mut terms = worth(8_000);
+    terms.pass = Some(PassTerms::new(800, 9));
+    let pass = shop.issue(terms);
+    let gift_card = shop.issue(worth(100));
+    let buy = |shop: &mut Shop, seats: &[u32], cards: &[CardId]| {
+        let holds = vec![BasketHold::new(shop.hold(seats), fixture::secret_for("ann"))];
+        let buyer = Buyer { account: Some(ANN), ..fixture::guest_buyer("ann") };
+        let mut request = BasketOrder::new(holds, buyer, fixture::sandbox_payment());
+        request.cards = cards.iter().map(|card| shop.credential(*card)).collect();
+        let outcome = shop.submit(&ExtendedCommand::OrderHolds(Box::new(request)));
+        let Ok(ExtendedOutcome::BasketOrdered(placed)) = outcome else { panic!("{outcome:?}") };
+        placed.first_order
+    };
+    let own = |shop: &Shop, account: AccountId, order: OrderId| -> Vec<CardId> {
+        let cards = shop.0.read(|reader| reader.cards_of_account(account, order, 0)).unwrap();
+        cards.iter().map(|(_credential, state)| state.card.id).collect()
+    };
+    let hand_over = |shop: &mut Shop, order: OrderId| {
+        let buyer = Buyer { account: Some(AccountId(78)), ..fixture::guest_buyer("bob") };
+        let change =
+            BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by: Some(AccountId(5)) };
+        shop.apply(Command::ChangeBuyer(change)).unwrap();
+        assert_eq!([own(shop, ANN, order), own(shop, AccountId(78), order)].concat(), []);
+    };
+
+    let refunded = buy(&mut shop, &[0, 1], &[gift_card]);
+    shop.capture(refunded, 1_900);
+    let request =
+        Cancellation { tickets: vec![refunded.ticket(0)], ..cancellation(refunded, CancellingParty::Seller) };
+    let source = Box::new(CreditSource::Cancellation(request));
+    shop.submit(&ExtendedCommand::RefundToCredit { source, secret: Secret(7) }).unwrap();
+    assert_eq!(own(&shop, ANN, refunded), [shop.funded_by(refunded)[0]]);
+    hand_over(&mut shop, refunded);
+
+    let [kept, handed_over, erased] = [2, 3, 4].map(|seat| buy(&mut shop, &[seat], &[pass]));
+    assert_eq!((own(&shop, ANN, kept), own(&shop, AccountId(78), kept)), (vec![pass], vec![]));
+    hand_over(&mut shop, handed_over);
+    shop.apply(Command::Anonymise { orders: vec![erased], account: Some(ANN), erasure: None }).unwrap();
+    let linked = shop.buy(&[5], &[pass]).unwrap();
+    let email = fixture::guest_buyer("ann").email;
+    shop.apply(Command::JoinAccount { orders: vec![linked], email, account: ANN }).unwrap();
+    assert_eq!([own(&shop, ANN, erased), own(&shop, ANN, linked)].concat(), []);
+
+    shop.staff(CardAction::Replace(pass, Secret(3))).unwrap();
+    shop.0.now_ms += 1;
+    let again = buy(&mut shop, &[6], &[pass]);
+    assert_eq!((own(&shop, ANN, kept), own(&shop, ANN, again)), (vec![], vec![pass]));
+}
+
+#[test]
+fn an_invoice_for_cards_needs_no_tax_exemption_from_level_21() {
+    for (level, is_issued) in [(levels::CARDS, false), (levels::CARD_INVOICES, true)] {
+        let mut shop = Shop::new();
+        shop.0.level = level;
+        let hold = shop.hold_card(5_000);
+        let order = shop.order_holds(&[hold], &[]).unwrap();
+        shop.capture(order, 5_000);
+        let mut document = crate::documents::document_request(1, order, "Acme, 1 Main St");
+        document.tickets.truncate(1);
+        document.heading.street_address = "Mill Lane 4".to_owned();
+        document.heading.tax_number = "DE1".to_owned();
+        let mut request = InvoiceRequest::new(IssueMode::Requested, document, InvoiceSettings::default());
+        request.is_in_eu = true;
+        let waiting = ExtendedRefusal::IncompleteInvoice(vec![MissingContent::TaxExemption]);
+        let result = shop.submit(&ExtendedCommand::Invoice(Box::new(request)));
+        assert_eq!(result.err(), (!is_issued).then_some(waiting));
+    }
 }
 
 struct Shop(TestLedger);

@@ -11,7 +11,7 @@ use crate::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::test_node::{TestResponse, build_request};
 use crate::transactional_email::{first_link, start_with_mail, wait_for_email};
 
-fn venue(show: &SalesFixture) -> String {
+pub(crate) fn venue(show: &SalesFixture) -> String {
     show.house.app.selling.performance(show.performance).unwrap().venue.to_string()
 }
 
@@ -30,7 +30,7 @@ pub(crate) async fn issue(show: &SalesFixture, amount: i64) -> Value {
     card
 }
 
-async fn import(show: &SalesFixture, query: &str, file: &str) -> TestResponse {
+pub(crate) async fn import(show: &SalesFixture, query: &str, file: &str) -> TestResponse {
     let path = format!("/v1/venues/{}/gift-card-imports?currency=USD{query}", venue(show));
     let request =
         build_request("POST", &path).header("authorization", show.bearer(ORGANIZER, &[Role::Organizer]));
@@ -51,7 +51,7 @@ async fn purchase(show: &SalesFixture, hold: &Value, code: &str, method: Option<
 }
 
 /// Submits the checkout form with the cards that `page` shows.
-async fn submit_cards(
+pub(crate) async fn submit_cards(
     browser: &mut Browser<'_>,
     page: &TestResponse,
     path: &str,

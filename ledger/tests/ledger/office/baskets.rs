@@ -66,6 +66,21 @@ fn all_orders_wait_for_one_terminal_amount_and_a_late_approval_is_refunded() {
 }
 
 #[test]
+fn a_basket_records_its_first_terminal_approval_from_level_21() {
+    for (mut till, expected) in
+        [(BasketTill::open(), None), (BasketTill::open_at_newest_level(), Some(START_MS + 1_000))]
+    {
+        let sale = till.sell_cards(Tender::Card).unwrap();
+        for _approval in 0..2 {
+            till.0.0.now_ms += 1_000;
+            till.approve(sale.receipt, sale.amount);
+        }
+        let basket = till.0.0.read(|reader| reader.receipt_extension(till_id(), sale.receipt));
+        assert_eq!(basket.unwrap().unwrap().confirmed_at_ms, expected);
+    }
+}
+
+#[test]
 fn a_promo_code_must_apply_to_one_of_the_events() {
     let mut till = BasketTill::open();
     let half = PromoCode {

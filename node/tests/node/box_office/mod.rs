@@ -3,6 +3,7 @@
 mod account_deletion;
 mod baskets;
 mod branches;
+mod card_controls;
 pub(crate) mod credentials;
 mod devices;
 mod doors;
