@@ -505,7 +505,9 @@ test("a series and a gift card share a sale, and the card pays for a part of two
   await answer(ada, { "Code of a preprinted card": "6035 7100 0012 3456" });
   await total("$85.00");
   await accessible(ada);
-  const sale = await ring(ada, "k\n");
+  await type(ada, "k");
+  await top(ada).getByLabel("Name").fill("Sue Subscriber");
+  const sale = await ring(ada, "\n");
   await press(top(ada), "Payment approved");
   const pdf = await saved(ada, () => press(ada, "Reprint"));
   assert.match(execFileSync("pdftotext", ["-l", "1", pdf, "-"]).toString(), /Spring series.*May 1.*Jun/s);

@@ -442,7 +442,7 @@ fn run_booking_search(
             let purchase = app.selling.purchase_view(order)?;
             let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
             booking.purchase = Some(details.money(app, texts)?);
-            booking.purchase_details = Some(OfficePurchase::new(texts, &details));
+            booking.purchase_details = Some(OfficePurchase::new(app, texts, &details, order)?);
             booking.due_at_till = Some(purchase.due_at_till());
             booking.owed_at_till = Some(purchase.owed_at_till());
             let seller = Resource::sale(order).organization(&app.replica.catalog_cache().read());

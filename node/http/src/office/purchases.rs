@@ -1,7 +1,10 @@
 //! The whole purchase of a booking, for counter staff.
 
+use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::commerce::{OwedRefund, owed_refunds};
-use marquee_ledger::{BookingNumber, OrderId, PerformanceId};
+use marquee_ledger::packages::RenewalStatus;
+use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, levels};
+use marquee_services::office::{office_level, read_ledger};
 use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -9,6 +12,8 @@ use utoipa::ToSchema;
 use crate::api::timestamps::format_timestamp;
 use crate::selling::purchase_details::{PurchaseDetails, PurchaseItem};
 use crate::selling::purchase_summary::outline;
+use crate::selling::selection::SeatResolver;
+use crate::{App, Problem};
 
 /// A purchase with all of its bookings, worded in the request's language.
 #[derive(Debug, Serialize, ToSchema)]
@@ -26,6 +31,22 @@ pub(super) struct OfficePurchase {
     state_text: String,
     /// One item for each booking: the current ones by date, then the ended ones.
     items: Vec<OfficePurchaseItem>,
+    /// Omitted unless the booking belongs to a series whose seats can be moved.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat_move: Option<OfficeSeatMove>,
+}
+
+/// The dates and seats that a move of a subscriber covers.
+#[derive(Debug, Serialize, ToSchema)]
+struct OfficeSeatMove {
+    /// The remaining performances, earliest first.
+    #[schema(value_type = Vec<String>)]
+    performance_ids: Vec<PerformanceId>,
+    /// The performances of an open renewal, at which the new seats must be free too.
+    #[schema(value_type = Vec<String>)]
+    renewal_performance_ids: Vec<PerformanceId>,
+    /// The ids of the subscription's seats. A move needs as many.
+    seats: Vec<String>,
 }
 
 /// One booking of a purchase.
@@ -55,16 +76,52 @@ struct OfficePurchaseItem {
 }
 
 impl OfficePurchase {
-    pub(super) fn new(texts: Texts, purchase: &PurchaseDetails) -> Self {
+    pub(super) fn new(
+        app: &App,
+        texts: Texts,
+        purchase: &PurchaseDetails,
+        order: &Order,
+    ) -> Result<Self, Problem> {
         let owed = owed_refunds(&purchase.orders());
-        Self {
+        Ok(Self {
             id: purchase.id,
             number: purchase.number().to_string(),
             title: purchase.title.clone(),
             outline: outline(texts, purchase),
             state_text: purchase.leading_item().state_text(texts).into_owned(),
             items: purchase.items.iter().map(|item| OfficePurchaseItem::new(texts, item, &owed)).collect(),
+            seat_move: OfficeSeatMove::load(app, order)?,
+        })
+    }
+}
+
+impl OfficeSeatMove {
+    fn load(app: &App, order: &Order) -> Result<Option<Self>, Problem> {
+        if !order.is_package()
+            || office_level(&app.replica, order.performance.office()) < levels::SUBSCRIBER_MOVES
+        {
+            return Ok(None);
         }
+        let found = read_ledger(&app.replica, |ledger| ledger.movable_series(order.id, app.now_ms()))?;
+        let Some(series) = found else { return Ok(None) };
+        let performance_ids: Vec<PerformanceId> = series.dates.iter().map(|date| date.performance).collect();
+        let map = SeatResolver::for_published_or_draft(app, performance_ids[0])?.map;
+        let renewals = read_ledger(&app.replica, |ledger| ledger.next_renewals(series.first_order))?;
+        let renewal_performance_ids = renewals
+            .into_iter()
+            .filter(|(_next, renewal)| renewal.status == RenewalStatus::Open)
+            .flat_map(|(next, _renewal)| next.definition.performances)
+            .filter(|id| app.selling.performance(*id).is_some())
+            .collect();
+        let seats = series.seats.iter().map(|(place, _ticket_type)| match place {
+            SeatOrArea::Seat(seat) => Some(map.id_prefix().seat_id(*seat).to_string()),
+            SeatOrArea::Area(_) => None,
+        });
+        Ok(seats.collect::<Option<Vec<String>>>().map(|seats| Self {
+            performance_ids,
+            renewal_performance_ids,
+            seats,
+        }))
     }
 }
 

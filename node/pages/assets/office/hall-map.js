@@ -112,6 +112,11 @@ export class HallMap {
     this.hall.change(this.hall.seq, this.#seats(ids).map((seat) => [seat, "b"]), []);
   }
 
+  /** Leaves only the seats that are also free at other performances. @param {any[]} others their answers of `GET …/seats` */
+  excludeTaken(others) {
+    for (const hall of others.map((seats) => new Hall(seats))) this.taken(hall.ids.filter((_, seat) => !hall.isFree(seat)));
+  }
+
   #follow() {
     this.#unfollow();
     this.live.textContent = t("reconnecting");

@@ -62,12 +62,18 @@
  * @property {Booking} [booking]
  * @property {number} [gift_cards]
  * @property {number} [gift_cards_sold]
+ * @property {Record<string, number>} [reversals]
  * @property {CardBalance[]} [balances]
  * @property {{first_receipt: number, tender: string, parts: Traded[]} & Record<"amount" | "cash" | "card" | "rounding" | "gift_cards", number>} [basket]
  */
 
 /** @typedef {{id: string, name: string, min_events: ?number, has_renewals: boolean, performance_ids: string[], prices: Performance["prices"], renewal?: Renewal}} Package */
 /** @typedef {{id: string, name: string, seats: {id: string, place: string, concession: string}[]}} Renewal */
+/** @typedef {Renewal & Partial<Customer> & {package_id: string, package_name: string}} Subscriber */
+/** @typedef {{phone?: string, address?: string, note?: string}} Contact */
+/** @typedef {{name: string, email: ?string, contact: Contact, is_similar?: boolean}} Customer */
+/** @typedef {{url: string, email: string, expires_at: string, is_queued: boolean}} PaymentLink */
+/** @typedef {{items: Booking[], reservations: Reservation[], similar?: Booking[], similar_reservations?: Reservation[], subscribers?: Subscriber[], has_more_subscribers?: boolean, next: ?string}} Matches */
 /** @typedef {{id: string, name: string, currency: string, min: number, max: number, suggested: number[]}} CardProduct */
 
 /**
@@ -77,6 +83,8 @@
  * @property {string} performance_id
  * @property {string} [performanceLabel] added by the till's search
  * @property {string} name
+ * @property {string} [email]
+ * @property {Contact} [contact]
  * @property {string} tender
  * @property {string} currency
  * @property {number} owed
@@ -86,7 +94,7 @@
  * @property {number} [due_at_till]
  * @property {number} [owed_at_till]
  * @property {Record<"payments" | "totals", {label: string, detail: string, amount: string}[]>} [purchase]
- * @property {{items: PurchaseItem[]} & Record<"number" | "title" | "outline" | "state_text", string>} [purchase_details]
+ * @property {{items: PurchaseItem[], seat_move?: Record<"performance_ids" | "renewal_performance_ids" | "seats", string[]>} & Record<"number" | "title" | "outline" | "state_text", string>} [purchase_details]
  * @property {string} payout
  * @property {boolean} is_disputed
  * @property {string} [card_product]
@@ -100,13 +108,13 @@
 /** @typedef {{place_id: string, place: string, kind: string, price: number}} Priced */
 /** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_exchanged?: boolean, is_printable: boolean, entries: number}} Ticket */
 /** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
-/** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[]}} Reservation */
+/** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[], contact?: Contact, package_name?: string, linked?: {id: string, performance_id: string, places: Priced[]}[], link?: PaymentLink}} Reservation */
 /** @typedef {{currency: string, gift_cards?: number} & Record<"number" | "float" | "moved" | "cash" | "card" | "invoice" | "rounding" | "cash_increment" | "drawer", number>} Sums */
 /** @typedef {{suffix: string, currency: string, balance: number, visits: ?number}} CardBalance */
 /** @typedef {{kind: string, ticket: ?number, name: string} & Record<"quantity" | "list_price" | "discount" | "net" | "tax", number>} Item */
 /** @typedef {{rate_percent: ?string, net: number, tax: number}} Tax */
 /** @typedef {{seats: string[], has_ended: boolean, invoice_due: number, refund_owed: number} & Record<"booking_id" | "number" | "label" | "state_text", string>} PurchaseItem */
-/** @typedef {{isExchange?: boolean, online_refund?: number, gift_cards?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
+/** @typedef {{isExchange?: boolean, refusal?: string, online_refund?: number, gift_cards?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */
 /** @typedef {{id: string, name: string, node: ?string, limit: ?number, rule: ?StandingRule}} Branch */

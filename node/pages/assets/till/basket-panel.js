@@ -4,8 +4,8 @@ import { make } from "../elements.js";
 import { aside, button, entry, explain, notice, row, select } from "../office/forms.js";
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
-import { reserve } from "./bookings.js";
-import { dueLabel, pay, payLabel, voidSale } from "./payment.js";
+import { dueLabel, pay, payLabel, separateWords, voidSale } from "./payment.js";
+import { preload } from "./preload.js";
 import { askOptions, quoteBasket, quoteEntries, receiptLines } from "./prices.js";
 import { returnLabel } from "./purchase.js";
 import { purchaseNumber, receiptTitle, tenderLabel } from "./receipts.js";
@@ -34,20 +34,22 @@ export class BasketPanel {
     this.tenders[TENDERS.findIndex(([tender]) => tender === "free")].hidden = !counter.till.may("comp");
     this.types = button(t("till-price-type"), () => this.#nextType(), { key: "T" });
     this.options = button(t("till-options"), () => askOptions(counter), { key: "E" });
-    this.reserve = button(t("till-reserve"), () => reserve(counter), { key: "R" });
+    const reservations = preload(import("./reservations.js"));
+    const links = preload(import("./payment-link.js"));
+    const products = preload(import("./products.js"));
+    const giftCards = preload(import("./gift-cards.js"));
+    this.link = button(t("till-link"), () => links(({ askForBasketLink }) => askForBasketLink(counter)), { key: "L", look: "quiet" });
+    this.reserve = button(t("till-reserve"), () => reservations(({ reserve }) => reserve(counter)), { key: "R" });
     this.reserve.hidden = counter.till.office.branch !== null;
-    // A plain sale does not wait for these. Loading them on first use would drop the start of a scanned code.
-    const products = import("./products.js");
-    const giftCards = import("./gift-cards.js");
-    this.add = button(t("till-add"), async () => (await products).askProduct(counter), { key: "N" });
-    this.giftCard = button(t("till-gift-card"), async () => (await giftCards).askGiftCard(counter), { key: "G" });
-    this.credit = button(t("till-to-credit"), async () => (await giftCards).refundToCredit(counter));
+    this.add = button(t("till-add"), () => products(({ askProduct }) => askProduct(counter)), { key: "N" });
+    this.giftCard = button(t("till-gift-card"), () => giftCards(({ askGiftCard }) => askGiftCard(counter)), { key: "G" });
+    this.credit = button(t("till-to-credit"), () => giftCards(({ refundToCredit }) => refundToCredit(counter)));
     this.clear = button(t("till-clear"), () => counter.basket.clear(), { key: "Escape" });
     this.element = make("section", { class: "card till-basket", "aria-label": t("till-tickets") },
       make("div", { class: "row-between" }, make("h2", {}, t("till-tickets")), row(this.add, this.clear)),
       make("div", { class: "till-lines" }, this.list, this.extras, this.last),
       row(this.types, this.options, this.tenders.at(-1), this.reserve, this.giftCard, this.credit),
-      make("div", { class: "stack till-pay" }, this.total, make("div", { class: "till-tenders" }, ...this.tenders.slice(0, -1))));
+      make("div", { class: "stack till-pay" }, this.total, make("div", { class: "till-tenders" }, ...this.tenders.slice(0, 2), this.link, ...this.tenders.slice(2, -1))));
   }
 
   show() {
@@ -64,7 +66,9 @@ export class BasketPanel {
     this.last.hidden = sells || back !== null;
     if (this.last.hidden) this.forgetReceipt();
     this.clear.disabled = !this.last.hidden && basket.package === null;
-    this.reserve.disabled = lines.length === 0 || back !== null || !basket.isPlain;
+    this.reserve.disabled = !sells || reservation !== null || back !== null;
+    this.link.disabled = !sells;
+    this.link.hidden = back !== null || this.reserve.hidden;
     this.add.hidden = back !== null;
     this.credit.hidden = sells || !back?.tickets.length;
     this.types.disabled = !this.list.querySelector("select");
@@ -167,6 +171,7 @@ export class BasketPanel {
     const elsewhere = isExchange ? price - basket.credit() : 0;
     for (const shown of this.#returned) shown.remove();
     this.#returned = [
+      ...(back && basket.sells && !isExchange ? [make("li", {}, notice("warn", separateWords(basket)))] : []),
       ...(back?.tickets ?? []).map(({ place, price }) => this.#fixed(place, [t("till-taken-back"), isOnline && isAutomatic && t("till-back-online", { amount: this.#money(price) })], isOnline ? 0 : 0 - price)),
       ...(elsewhere > 0 ? [this.#fixed(t("till-not-paid-out"), [isAutomatic && t("till-back-online", { amount: this.#money(elsewhere) })], elsewhere)] : []),
       ...(back?.booking.owed && !isExchange ? [this.#fixed(t("till-owed"), [back.booking.number], -back.booking.owed)] : []),

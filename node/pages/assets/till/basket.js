@@ -5,7 +5,7 @@ import { t } from "../texts.js";
 
 /** @import { Booking, Package, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
 /** @typedef {Place & {concession: string}} Line */
-/** @typedef {{title: string, details: string[], price: number, package?: ?Package, sale?: object, card?: object}} BasketItem */
+/** @typedef {{title: string, details: string[], price: number, package?: ?Package, reservation?: ?Reservation, sale?: object | object[], card?: object}} BasketItem */
 
 export class Basket {
   /** @type {Performance | undefined} */
@@ -90,18 +90,18 @@ export class Basket {
 
   /** The sum of the prices that are listed next to the tickets. */
   listed() {
-    return sum(this.#allItems().map((item) => item.price));
+    return sum(this.allItems().map((item) => item.price));
   }
 
   /** Turns the selected seats into an item, so that others can be selected. @param {string} performance its description */
   keepSelection(performance) {
-    this.items = this.#allItems(this.options, performance);
+    this.items = this.allItems(this.options, performance);
     this.options = { promo_code: this.options.promo_code };
     this.choose([], null);
   }
 
   /** The items, followed by the selected seats. @returns {BasketItem[]} */
-  #allItems(options = this.options, performance = "") {
+  allItems(options = this.options, performance = "") {
     if (!this.hasSelection) return this.items;
     const places = this.reservation?.places ?? this.lines.map((line) => ({ place: line.words, price: this.price(line) }));
     const offer = this.reservation ? null : this.package;
@@ -110,6 +110,7 @@ export class Basket {
       details: [offer?.min_events ? performance : "", ...places.map(({ place }) => place)],
       price: sum(places.map(({ price }) => price)),
       package: offer,
+      reservation: this.reservation,
       sale: { ...this.#seats(), ...(offer ? {} : options) },
     }];
   }
@@ -119,9 +120,9 @@ export class Basket {
   }
 
   /** A sale that is not plain, as the API takes it. The promo code is tried on every performance. */
-  #basketSale(options = this.options, giftCards = this.giftCards) {
-    const items = this.#allItems(options);
-    const salesOf = (/** @type {?Package} */ offer) => items.filter((item) => item.package === offer).map(({ sale }) => sale);
+  basketSale(options = this.options, giftCards = this.giftCards) {
+    const items = this.allItems(options);
+    const salesOf = (/** @type {?Package} */ offer) => items.filter((item) => item.package === offer).flatMap(({ sale }) => sale);
     const offers = [...new Set(items.flatMap((item) => item.package ?? []))];
     return {
       tickets: salesOf(null).map((sale) => ({ ...sale, promo_code: options.promo_code })),
@@ -141,6 +142,7 @@ export class Basket {
   /** A refund uses the original payment method. @param {string} tender */
   takes(tender) {
     if (["free", "invoice"].includes(tender) && (this.giftCards.length > 0 || this.items.some((item) => item.card))) return false;
+    if (tender === "free" && this.items.some((item) => item.reservation?.package_name)) return false;
     if (this.giftCards.length > 0 && this.due() === 0) return tender === "cash";
     if (this.isExchange(tender)) return this.due() > 0 || tender === (this.due() < 0 ? this.refundTender : "cash");
     if (tender === "split" && this.sells && this.back) return false;
@@ -164,9 +166,23 @@ export class Basket {
     this.onChange();
   }
 
-  /** @param {Reservation} reservation */
-  collect(reservation) {
-    [this.lines, this.wish, this.reservation] = [[], null, reservation];
+  /** @param {Reservation} reservation @param {string[]} performances the description of each of its link's performances */
+  collect(reservation, performances) {
+    const parts = reservation.linked ?? [reservation];
+    const isPlain = parts.length === 1 && !reservation.package_name;
+    if (!isPlain && this.back) throw mistake(t("till-return-separately"));
+    this.items = this.items.filter((item) => !parts.some(({ id }) => id === item.reservation?.id));
+    if (!isPlain) {
+      this.items.push({
+        title: reservation.package_name ?? reservation.name,
+        details: parts.flatMap(({ places }, nth) => [performances[nth], ...places.map(({ place }) => place)]),
+        price: sum(parts.flatMap(({ places }) => places.map(({ price }) => price))),
+        package: null,
+        reservation,
+        sale: parts.map(({ id, performance_id: performance }) => ({ performance_id: performance, reservation_id: id })),
+      });
+    }
+    [this.lines, this.wish, this.reservation] = [[], null, isPlain ? reservation : null];
     this.options = {};
     this.onChange();
   }
@@ -210,8 +226,8 @@ export class Basket {
 
   /** Both halves of a trade as a quote request takes them. */
   toQuote(options = this.options, giftCards = this.giftCards) {
-    if (this.back && giftCards.length > 0) return this.trade({ reason: t("till-kind-exchange") }, options, giftCards);
-    if (!this.isPlain || giftCards.length > 0) return { basket: { sale: this.#basketSale(options, giftCards) } };
+    if (this.back && giftCards.length > 0) return this.trade({ reason: t("till-kind-exchange") }, {}, options, giftCards);
+    if (!this.isPlain || giftCards.length > 0) return { basket: { sale: this.basketSale(options, giftCards) } };
     const tickets = this.lines.map(({ category, concession }) => ({ price_category: category, concession }));
     return {
       sale: this.sells ? { performance_id: this.performanceId, reservation_id: this.reservation?.id, tickets, ...options } : undefined,
@@ -219,11 +235,11 @@ export class Basket {
     };
   }
 
-  /** Both halves of a trade as the API takes them. @param {{name?: string, email?: string, reason?: string, freeSeats?: string}} said */
-  trade({ name, email, reason, freeSeats }, options = this.options, giftCards = this.giftCards) {
-    if (!this.isPlain && !this.back) return { basket: { sale: { ...this.#basketSale(), name, email } } };
+  /** Both halves of a trade as the API takes them. @param {{reason?: string, freeSeats?: string}} said @param {object} [customer] */
+  trade({ reason, freeSeats }, customer = {}, options = this.options, giftCards = this.giftCards) {
+    if (!this.isPlain && !this.back) return { basket: { sale: { ...this.basketSale(), ...customer } } };
     const halves = {
-      sale: this.sells ? { ...this.#seats(), ...options, name, email } : undefined,
+      sale: this.sells ? { ...this.#seats(), ...options, ...customer } : undefined,
       return: this.back ? { booking_id: this.back.booking.id, ticket_ids: this.back.tickets.map(({ id }) => id), reason, free_used_seats: Boolean(freeSeats) } : undefined,
     };
     return giftCards.length > 0 ? { basket: { exchange: { ...halves, gift_cards: giftCards.map(({ code }) => code) } } } : halves;

@@ -1,109 +1,31 @@
-/** Customers who come or call by name: bookings to collect or give back, reservations, notes for the door, and the door's list. */
+/** A found booking: its entry and its dialog, notes for the door, and the door's list. */
 
 import { make } from "../elements.js";
 import { bookingNotes } from "../office/booking-notes.js";
 import { allPages, dateWords, when } from "../office/dates.js";
-import { aside, button, check, closeDialogs, count, counted, dialog, entry, explain, field, lines, mistake, notice, permissionNeeded, readFirst } from "../office/forms.js";
+import { aside, button, check, closeDialogs, dialog, entry, field, mistake, notice, permissionNeeded } from "../office/forms.js";
 import { language, t, texts } from "../texts.js";
 import { money, tickets } from "../words.js";
+import { contactWords } from "./customer.js";
 import { balanceNotices, invoiceWords, purchaseItems, purchaseMoney, severalItems } from "./purchase.js";
-import { askForLink, linkFields, sendFirstLink } from "./payment-link.js";
+import { askSeatMove } from "./seat-move.js";
 
-/** @import { Booking, Office, Performance, Place, PurchaseItem, Reservation, Ticket } from "../office/shapes.js" */
+/** @import { Booking, Matches, Performance, PurchaseItem, Ticket } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
-
-/** So long after the last letter the node is asked. */
-const PAUSE_MS = 200;
-
-/** Results per request. */
-const PAGE_SIZE = 20;
-/** A request scans a bounded number of orders. After this many requests, the clerk decides whether to search further. */
-const PAGES_MAX = 5;
-
-/** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter */
-export function findBookings(counter) {
-  const { basket: { date } } = counter;
-  const search = field(t("till-find-what"), "q", { hint: t("till-find-hint") });
-  const found = make("div", { class: "stack-s", "data-testid": "found" });
-  let [searches, later] = [0, 0];
-  /** @param {HTMLElement[]} [entries] the results so far @param {string} [cursor] */
-  const find = async (entries = [], cursor = "") => {
-    clearTimeout(later);
-    const [nth, wanted] = [++searches, entries.length + PAGE_SIZE];
-    const q = search.querySelector("input").value.trim();
-    try {
-      for (let pages = 1; ; pages++) {
-        const page = await readMatches(counter, { q, limit: String(PAGE_SIZE), all_performances: String(q !== ""), per_purchase: "true", ...(date && { performance_id: date.id }), ...(cursor && { cursor }) });
-        if (nth !== searches || !found.isConnected) return;
-        entries.push(...page.reservations.map((kept) => reservationEntry(counter, kept, () => find())), ...page.items.map((booking) => bookingEntry(counter, booking)));
-        cursor = page.next;
-        if (!cursor || entries.length >= wanted || pages === PAGES_MAX) break;
-      }
-      const further = cursor ? [aside(t("till-find-more")), button(t("till-find-further"), () => find(entries, cursor))] : [];
-      found.replaceChildren(lines(entries, t("till-nothing-found")), ...further);
-    } catch (error) {
-      if (nth === searches) found.replaceChildren(notice("bad", explain(error)));
-    }
-  };
-  search.addEventListener("input", () => {
-    clearTimeout(later);
-    later = window.setTimeout(() => find(), PAUSE_MS);
-  });
-  dialog(t("till-find"), [search, found], { isWide: true }).addEventListener("submit", () => find().then(() => found.querySelector("button")?.focus()));
-  find();
-}
-
-/** Opens the booking or reservation that has a seat in the selected performance. @param {Counter} counter @param {Place} seat */
-export async function showSeatOwner(counter, seat) {
-  try {
-    const { items: [booking], reservations: [reservation] } = await readMatches(counter, { performance_id: counter.basket.date?.id, seat_id: seat.id });
-    // After a double click, or if the clerk has moved on.
-    if (document.querySelector("dialog[open]")) return;
-    if (booking) showBooking(counter, booking);
-    else if (reservation) dialog(seat.words, [lines([reservationEntry(counter, reservation, closeDialogs)], "")], { isWide: true });
-    else counter.tell("warn", t("till-seat-no-booking", { place: seat.words }));
-  } catch (error) {
-    counter.tell("bad", explain(error));
-  }
-}
 
 /**
  * Reads a page of search results, and adds the description of its performance to each.
  * @param {Counter} counter
  * @param {Record<string, string>} query
- * @returns {Promise<{items: Booking[], reservations: Reservation[], next: ?string}>}
+ * @returns {Promise<Matches>}
  */
-async function readMatches({ till: { connection, office } }, query) {
+export async function readMatches({ till: { connection, office } }, query) {
   const page = await connection.read(`/v1/offices/${office.id}/bookings?${new URLSearchParams({ ...query, include_unpaid: "true" })}`);
-  for (const match of [...page.items, ...page.reservations]) {
+  for (const match of [page.items, page.reservations, page.similar ?? [], page.similar_reservations ?? []].flat()) {
     const performance = page.performances?.find(({ id }) => id === match.performance_id);
     match.performanceLabel = performance && dateWords(office, performance);
   }
   return page;
-}
-
-/** Keeps the basket's places unpaid. @param {Counter} counter */
-export function reserve(counter) {
-  const { basket } = counter;
-  const { promo_code: code, add_ons: addOns = [], donation } = basket.options;
-  dialog(t("till-reserve"), [
-    ...(code || addOns.length > 0 || donation ? [notice("warn", t("till-reserve-without-extras"))] : []),
-    field(t("office-name"), "name", { required: true }),
-    field(t("till-phone"), "phone", { type: "tel" }),
-    count(t("till-reserve-minutes"), "minutes", { value: 30, required: true }),
-    ...linkFields({}, false),
-  ], {
-    submit: t("till-reserve"),
-    act: async ({ name, phone, minutes, email, hours }) => {
-      const reservation = await counter.post(`/v1/performances/${basket.date?.id}/reservations`, { selection: basket.selection(), name, phone, until_minutes_before: counted(minutes) });
-      if (email && reservation && "places" in reservation) await sendFirstLink(counter, reservation, { email, hours });
-    },
-  }).dataset.ofBasket = "";
-}
-
-/** @param {Office} office @param {Reservation} reservation */
-export function reservedWords(office, reservation) {
-  return t("till-reserved-until", { when: when(office, reservation.expires_at) });
 }
 
 /** Prints who may come, by name, with a box to tick. @param {import("./till.js").Till} till @param {Performance} date */
@@ -126,22 +48,8 @@ export async function printDoorList({ connection, office }, date) {
   window.print();
 }
 
-/** @param {Counter} counter @param {Reservation} reservation @param {() => unknown} changed */
-function reservationEntry(counter, reservation, changed) {
-  const { connection, office } = counter.till;
-  const isCancelled = reservation.call_reason === "cancelled";
-  const release = () => dialog(reservation.name, [readFirst(isCancelled ? t("till-release-cancelled-words") : t("till-release-words"))], {
-    submit: t("till-release"), look: "danger", act: () => connection.call("DELETE", `/v1/reservations/${reservation.id}`).then(changed),
-  });
-  const call = reservation.call_reason && texts.word("till-call", reservation.call_reason);
-  return entry(reservation.name, [reservation.performanceLabel, tickets(reservation.places.length), !isCancelled && reservedWords(office, reservation), reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, call],
-    ...(isCancelled ? [] : [button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation)))]),
-    ...(isCancelled ? [] : [button(t("till-link-send"), () => askForLink(counter, reservation, { email: reservation.email }))]),
-    button(t("till-release"), release));
-}
-
 /** @param {Counter} counter @param {Booking} booking */
-function bookingEntry(counter, booking) {
+export function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
   const owed = booking.owed + (booking.owed_at_till ?? 0);
   const content = booking.card_product ? `${valid.length} × ${booking.card_product}` : `${tickets(valid.length)} · ${valid[0]?.place}`;
@@ -150,7 +58,7 @@ function bookingEntry(counter, booking) {
   const current = valid.length === 0 && items.find((item) => !item.has_ended);
   const due = items.length > 0 ? items.reduce((sum, item) => sum + item.invoice_due, 0) : booking.invoice_due;
   const details = [
-    purchase?.outline, booking.performanceLabel, booking.name && booking.number, valid.length > 0 ? content : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)),
+    purchase?.outline, booking.performanceLabel, booking.name && booking.number, booking.contact?.phone, valid.length > 0 ? content : invalidReason(booking, booking.tickets.some((ticket) => ticket.is_exchanged)),
     current && t("till-current-booking", { number: current.number, performance: current.label }),
     booking.is_disputed && t("till-disputed"), due > 0 && !booking.awaits_transfer && invoiceWords(due, booking),
     booking.is_blocked && t("till-blocked"), owed && `${t("till-owed")}: ${money(owed, booking.currency)}`,
@@ -166,7 +74,7 @@ function invalidReason(booking, isExchanged) {
 }
 
 /** @param {Counter} counter @param {Booking} booking */
-function showBooking(counter, booking) {
+export function showBooking(counter, booking) {
   const { till } = counter;
   // The node decides which of the two a return needs.
   const mayReturn = till.may("refund") || till.may("void");
@@ -189,6 +97,7 @@ function showBooking(counter, booking) {
   const actions = [
     button(isOneOfDates ? t("till-hand-out-date") : t("till-hand-out"), () => counter.ring("handouts", { booking_id: booking.id }), { look: "" }),
     button(isOneOfDates ? t("till-take-back-date") : t("till-take-back"), takeChosen, { look: "quiet" }),
+    booking.purchase_details?.seat_move && till.may("refund") ? button(t("till-move"), () => askSeatMove(counter, booking), { look: "quiet" }) : null,
     button(t("till-note"), () => leaveNote(counter, booking), { look: "quiet" }),
   ];
   actions[0].disabled = till.awaitsCard(booking.id) || !booking.tickets.some((ticket) => ticket.is_printable);
@@ -205,6 +114,8 @@ function showBooking(counter, booking) {
     purchase && (purchase.outline || opened) ? aside(purchase.title, purchase.outline, purchase.state_text) : null,
     opened ? make("h3", { "data-testid": "opened-item" }, opened.label) : null,
     aside(booking.number, !opened && booking.performanceLabel, booking.tender !== "online" && texts.word("till-tender", booking.tender)),
+    contactWords(booking).length > 0 ? aside(...contactWords(booking)) : null,
+    booking.contact?.note ? notice("", `${t("till-staff-note")}: ${booking.contact.note}`) : null,
     till.awaitsCard(booking.id) ? notice("warn", t("office-refused-cards-open")) : null,
     booking.is_disputed ? notice("bad", t("office-refused-payment-disputed")) : null,
     ...balanceNotices(counter, booking),
@@ -236,7 +147,7 @@ function leaveNote(counter, booking) {
 }
 
 /** @param {Counter} counter @param {() => void} fill */
-function toBasket(counter, fill) {
+export function toBasket(counter, fill) {
   fill();
   closeDialogs();
   counter.panel.usualTender()?.focus();

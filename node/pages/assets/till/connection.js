@@ -38,6 +38,11 @@ export function keep(name, value) {
   }
 }
 
+/** Returns a new idempotency key. */
+export function requestKey() {
+  return crypto.getRandomValues(new Uint32Array(4)).join("-");
+}
+
 export class Connection {
   /** The form token of the browser's account. */
   #csrf = "";
@@ -88,8 +93,7 @@ export class Connection {
    * @param {string} till @param {string} path @param {object} body
    */
   once(till, path, body) {
-    const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
-    const request = { path, body, key, by: this.key ?? this.worker, at: Date.now() };
+    const request = { path, body, key: requestKey(), by: this.key ?? this.worker, at: Date.now() };
     keep(`unanswered.${till}`, request);
     return this.#insist(till, request, false);
   }

@@ -2,18 +2,19 @@
 
 import { Refused } from "../api.js";
 import { make } from "../elements.js";
+import { when } from "../office/dates.js";
 import { nextDate } from "../office/next-date.js";
 import { aside, attempt, button, closeDialogs, explain, faults, mistake, notice } from "../office/forms.js";
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { BasketPanel } from "./basket-panel.js";
 import { Basket } from "./basket.js";
-import { findBookings, reservedWords } from "./bookings.js";
 import { kept } from "./connection.js";
 import { opening, showClosing } from "./drawer.js";
 import { listenToKeys } from "./keys.js";
 import { menu } from "./menu.js";
 import { settleCard } from "./payment.js";
+import { preload } from "./preload.js";
 import { listReceipts } from "./receipts.js";
 import { Seating } from "./seating.js";
 
@@ -24,6 +25,7 @@ export class Counter {
   isRinging = false;
   /** @type {boolean | undefined} */
   #isOpen;
+  search = preload(import("./search.js"));
 
   /** @param {import("./till.js").Till} till @param {Performance[]} dates */
   constructor(till, dates) {
@@ -36,7 +38,7 @@ export class Counter {
     this.troubles = make("div", { class: "stack-s till-troubles", role: "status", "data-testid": "troubles" });
     this.notices = faults();
     this.desk = make("div");
-    this.find = button(t("till-find"), () => findBookings(this), { key: "S" });
+    this.find = button(t("till-find"), () => this.search(({ findBookings }) => findBookings(this)), { key: "S" });
   }
 
   /** Of the basket's amounts. */
@@ -118,7 +120,7 @@ export class Counter {
     if ("places" in answer || answer.kind === "closing") this.panel.forgetReceipt();
     // A collected reservation may be for another performance in the same hall.
     if (taken && taken.performance_id === this.basket.date?.id) this.seating.source?.taken(taken.places.map((place) => place.place_id));
-    if ("places" in answer) return this.tell("good", `${answer.name}: ${reservedWords(this.till.office, answer)}`);
+    if ("places" in answer) return this.tell("good", `${answer.name}: ${t("till-reserved-until", { when: when(this.till.office, answer.expires_at) })}`);
     if (answer.kind === "handout") this.tell("good", `${texts.word("till-kind", answer.kind)}: ${answer.note}`);
     else if (answer.kind === "closing") showClosing(this.till, answer);
     else if (answer.kind !== "opening") this.panel.showReceipt(answer);

@@ -55,7 +55,8 @@ export function closeTill(counter) {
 export function showClosing(till, receipt) {
   if (!receipt.sums) return;
   const cardsSold = receipt.gift_cards_sold ? aside(t("till-cards-sold"), money(receipt.gift_cards_sold, receipt.currency)) : null;
-  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...taxLines(receipt.tax, receipt.currency), cardsSold, ...balance({ ...receipt.sums, gift_cards: receipt.gift_cards }, receipt.amount)], {
+  const reversals = Object.entries(receipt.reversals ?? {}).map(([name, amount]) => (amount ? aside(texts.word("till-sum", name.replace("_", "-")), money(amount, receipt.currency)) : null));
+  dialog(t("till-closing", { number: receipt.session }), [aside(t("till-number", { number: till.state.number })), ...taxLines(receipt.tax, receipt.currency), cardsSold, ...reversals, ...balance({ ...receipt.sums, gift_cards: receipt.gift_cards }, receipt.amount)], {
     others: [button(t("till-export"), () => till.export(receipt), { look: "quiet" }), button(t("till-print"), () => till.print(receipt.number), { look: "quiet" })],
   });
 }

@@ -16,6 +16,13 @@ export function codeField(label, attributes) {
   return field(label, "q", { autocapitalize: "characters", spellcheck: "false", ...attributes });
 }
 
+/** Reads and describes the card that has a code. @param {Counter} counter @param {string} code */
+export async function checkCard({ till }, code) {
+  const card = await till.connection.call("POST", `${till.path}/balance-checks`, { code });
+  const details = [balanceLabel(card), card.expires_at && t("till-valid-until", { when: when(till.office, card.expires_at) })];
+  return { id: card.id, code, title: t("till-gift-ending", { suffix: card.suffix }), details: details.filter(Boolean) };
+}
+
 /** Pays for the basket with a card, or shows the card's balance if the basket is empty. @param {Counter} counter */
 export function askGiftCard(counter) {
   const { basket, till } = counter;
@@ -26,14 +33,9 @@ export function askGiftCard(counter) {
     act: async ({ q = "" }) => {
       // The next scan replaces a rejected code.
       code.querySelector("input").select();
-      const card = await till.connection.call("POST", `${till.path}/balance-checks`, { code: q });
-      const title = t("till-gift-ending", { suffix: card.suffix });
-      const details = [
-        balanceLabel(card),
-        card.expires_at && t("till-valid-until", { when: when(till.office, card.expires_at) }),
-      ].filter(Boolean);
-      if (!basket.sells) return counter.tell("good", [title, ...details].join(" · "));
-      const cards = [...basket.giftCards.filter(({ id }) => id !== card.id), { id: card.id, code: q, title, details }];
+      const card = await checkCard(counter, q);
+      if (!basket.sells) return counter.tell("good", [card.title, ...card.details].join(" · "));
+      const cards = [...basket.giftCards.filter(({ id }) => id !== card.id), card];
       await readQuote(counter, { ...basket.toQuote(basket.options, cards), tender: "cash" });
       basket.giftCards = cards;
       basket.onChange();

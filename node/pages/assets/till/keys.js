@@ -83,7 +83,7 @@ function takesShortcuts() {
 function typedInto() {
   const focused = document.activeElement;
   // The focus may linger in a dialog that has just closed.
-  return focused instanceof HTMLInputElement && !focused.closest("dialog:not([open])") ? focused : null;
+  return (focused instanceof HTMLInputElement || focused instanceof HTMLTextAreaElement) && !focused.closest("dialog:not([open])") ? focused : null;
 }
 
 function topDialog() {

@@ -3,7 +3,6 @@
 import { make } from "../elements.js";
 import { aside, button, check, dialog, row } from "../office/forms.js";
 import { language, t } from "../texts.js";
-import { printDoorList } from "./bookings.js";
 import { keep, kept } from "./connection.js";
 import { closeTill, moveCash } from "./drawer.js";
 
@@ -26,7 +25,7 @@ export function menu(counter) {
     make("div", { class: "till-tenders" },
       session && item(t("till-put-in"), () => moveCash(counter, session, 1)),
       session && till.may("cash_out") ? item(t("till-take-out"), () => moveCash(counter, session, -1)) : null,
-      date && office.branch === null ? item(t("till-door-list"), () => printDoorList(till, date)) : null,
+      date && office.branch === null ? item(t("till-door-list"), async () => (await import("./bookings.js")).printDoorList(till, date)) : null,
       session && item(t("till-close"), () => closeTill(counter)),
       item(t("till-other"), leaveTill),
       connection.key ? item(t("till-sign-out"), () => connection.signOut().then(() => location.reload())) : null),

@@ -1,69 +1,94 @@
-/** Phone orders: sends the customer of a reservation a link to the online checkout. */
+/** Phone orders: sends a caller the link to an online checkout, for the basket, a reservation or a renewal. */
 
+import { make } from "../elements.js";
 import { when } from "../office/dates.js";
-import { closeDialogs, count, dialog, explain, field, notice } from "../office/forms.js";
+import { aside, closeDialogs, count, dialog, field, mistake, notice } from "../office/forms.js";
 import { t } from "../texts.js";
+import { money } from "../words.js";
+import { requestKey } from "./connection.js";
+import { CustomerFields } from "./customer.js";
 
-/** @import { Reservation } from "../office/shapes.js" */
+/** @import { PaymentLink, Renewal, Reservation } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
-/** @typedef {{email?: ?string, hours?: string}} LinkValues */
 
 const DEFAULT_HOURS = 24;
 const HOURS_MAX = 14 * 24;
 
-/** @param {LinkValues} values @param {boolean} required whether the form needs an e-mail address */
-export function linkFields({ email, hours }, required) {
-  return [
-    field(t("till-link-email"), "email", { type: "email", maxlength: 254, value: email ?? "", required }),
-    count(t("till-link-hours"), "hours", { min: 1, max: HOURS_MAX, value: hours ?? DEFAULT_HOURS, required: true }),
-  ];
+/** Opens the dialog for the basket's link, or explains why the basket cannot have one. @param {Counter} counter */
+export function askForBasketLink(counter) {
+  const { basket, currency, till } = counter;
+  const items = basket.allItems();
+  const [{ package: offer, reservation }] = items;
+  if (items.some((item) => item.card)) throw mistake(t("till-link-no-cards"));
+  if (basket.giftCards.length > 0) throw mistake(t("till-link-no-card-payment"));
+  if (items.some((item) => item.package !== offer || item.reservation !== reservation)) throw mistake(t("till-link-separately"));
+  const clear = () => basket.clear();
+  if (reservation) return askForLink(counter, reservation, clear);
+  const ticketsOf = (/** @type {{id: string, concession: string}[]} */ seats) => seats.map(({ id, concession }) => `${id} ${concession}`).sort().join();
+  if (offer?.renewal && ticketsOf(basket.lines) !== ticketsOf(offer.renewal.seats)) throw mistake(t("till-link-other-seats"));
+  if (offer?.renewal) return askForRenewalLink(counter, offer.id, offer.renewal, clear);
+
+  const customer = new CustomerFields(till, { required: ["name", "email"] });
+  const total = make("p", { class: "till-figure", "data-testid": "due" });
+  let expected = 0;
+  const showTotal = (amount = basket.due()) => {
+    expected = amount;
+    total.replaceChildren(make("span", {}, t("till-to-pay")), money(amount, currency));
+  };
+  showTotal();
+  counter.panel.quoting.then(() => showTotal());
+  dialog(t("till-link"), [total, customer.element, hoursField()], {
+    submit: t("till-link-send"),
+    act: async ({ hours }) => {
+      // Staff find and call a reservation's customer by its own phone number.
+      const body = { sale: { ...basket.basketSale(), ...customer.read(["phone"]) }, expected, expires_in_minutes: Number(hours) * 60 };
+      const made = await counter.ring("payment-links", body).catch((error) => {
+        if (error.code === "other-amount") showTotal(error.problem.due);
+        throw error;
+      });
+      if (made && "link" in made) showLink(counter, made.name, made.link);
+    },
+  }).dataset.ofBasket = "";
 }
 
 /**
- * Opens the dialog that sends, corrects or resends a link.
+ * Opens the dialog that sends, corrects or resends a reservation's link.
  * @param {Counter} counter
  * @param {Reservation} reservation
- * @param {LinkValues} values
- * @param {HTMLElement[]} [notices] the reason why the last attempt failed
+ * @param {() => void} [onSent]
  */
-export function askForLink(counter, reservation, values, notices = []) {
-  dialog(reservation.name, [...notices, ...linkFields(values, true)], {
+export function askForLink(counter, { id, name, email }, onSent) {
+  dialog(name, [field(t("till-link-email"), "email", { type: "email", maxlength: 254, value: email, required: true }), hoursField()], {
     submit: t("till-link-send"),
-    act: async (entered) => {
-      if (await sendLink(counter, reservation, entered)) closeDialogs();
-    },
+    act: (values) => sendLink(counter, name, `/v1/reservations/${id}/payment-link`, { email: values.email, expires_in_minutes: Number(values.hours) * 60 }).then(onSent),
   });
 }
 
-/**
- * Sends the link of a new reservation. After a failure, the seats stay reserved and the clerk can try again.
- * @param {Counter} counter
- * @param {Reservation} reservation
- * @param {LinkValues} values
- */
-export async function sendFirstLink(counter, reservation, values) {
-  try {
-    await sendLink(counter, reservation, values);
-  } catch (error) {
-    askForLink(counter, reservation, values, [notice("bad", `${t("till-link-failed")} ${explain(error)}`)]);
-  }
+/** @param {Counter} counter @param {string} packageId @param {Renewal} renewal @param {() => void} [onSent] */
+export function askForRenewalLink(counter, packageId, { id, name, seats }, onSent) {
+  dialog(name, [make("p", {}, t("till-link-renewal")), aside(...seats.map(({ place }) => place))], {
+    submit: t("till-link-send"),
+    act: () => sendLink(counter, name, `${counter.till.path}/renewal-links`, { package_id: packageId, renewal_id: id }).then(onSent),
+  });
 }
 
-/** Returns whether the e-mail was queued. @param {Counter} counter @param {Reservation} reservation @param {LinkValues} values */
-async function sendLink(counter, reservation, values) {
-  const { connection, office } = counter.till;
-  const body = { email: values.email, expires_in_minutes: Number(values.hours) * 60 };
-  const key = crypto.getRandomValues(new Uint32Array(4)).join("-");
-  const link = await connection.call("POST", `/v1/reservations/${reservation.id}/payment-link`, body, key);
-  const until = t("till-reserved-until", { when: when(office, link.expires_at) });
-  if (link.is_queued) {
-    counter.tell("good", `${reservation.name}: ${t("till-link-sent", { email: link.email })}, ${until}`);
-    return true;
-  }
-  counter.tell("warn", `${reservation.name}: ${until}`);
-  askForLink(counter, reservation, values, [
-    notice("warn", t("till-link-not-sent")),
-    field(t("till-link"), "url", { value: link.url, readonly: true, maxlength: null }),
+function hoursField() {
+  return count(t("till-link-hours"), "hours", { min: 1, max: HOURS_MAX, value: DEFAULT_HOURS, required: true });
+}
+
+/** @param {Counter} counter @param {string} name the customer's @param {string} path @param {object} body */
+async function sendLink(counter, name, path, body) {
+  const link = await counter.till.connection.call("POST", path, body, requestKey());
+  closeDialogs();
+  showLink(counter, name, link);
+}
+
+/** Confirms the e-mail, or shows the link for the clerk to pass on. @param {Counter} counter @param {string} name @param {PaymentLink} link */
+function showLink(counter, name, link) {
+  const until = t("till-reserved-until", { when: when(counter.till.office, link.expires_at) });
+  if (link.is_queued) return counter.tell("good", `${name}: ${t("till-link-sent", { email: link.email })}, ${until}`);
+  dialog(name, [
+    notice("warn", link.email ? t("till-link-not-sent") : t("till-link-no-email")),
+    field(t("till-link"), "url", { value: link.url, readonly: true, maxlength: null, hint: until }),
   ]);
-  return false;
 }

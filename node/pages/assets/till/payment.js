@@ -6,6 +6,7 @@ import { aside, attempt, button, dialog, field, mistake, notice, readFirst, row 
 import { t, texts } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { readAmount, roundSums } from "./amounts.js";
+import { CustomerFields } from "./customer.js";
 import { amountField, amountOf, reasonField } from "./drawer.js";
 import { readQuote } from "./prices.js";
 import { returnLabel } from "./purchase.js";
@@ -91,6 +92,11 @@ export function payLabel(basket, tender) {
   return tender === "cash" && basket.giftCards.length > 0 && basket.due() === 0 ? t("till-redeem") : texts.word("till-tender", tender);
 }
 
+/** Explains that the basket's return and sale are not an exchange. @param {Counter["basket"]} basket */
+export function separateWords(basket) {
+  return `${t("till-not-exchange")} ${basket.quote?.refusal ?? t("till-exchange-needs")}`;
+}
+
 /** Asks what the tender needs, and rings the basket up. @param {Counter} counter @param {string} tender */
 export function pay(counter, tender) {
   const { basket, currency } = counter;
@@ -110,11 +116,24 @@ export function pay(counter, tender) {
     due.follow(counter.panel.quoting.then((quote) => quote && cardPart ? { ...quote, rounding: 0 } : quote));
   }
   const note = { invoice: t("till-invoice-to"), free: t("till-free-why") }[tender];
-  const customer = make("details", { class: "disclosure", open: [basket, ...basket.items].some((item) => item.package && !item.package.renewal) }, make("summary", {}, t("till-customer")), make("div", { class: "stack" },
-    field(t("office-name"), "name", { value: basket.back?.booking.name }),
-    field(t("till-email"), "email", { type: "email", maxlength: 254 })));
+  const items = basket.allItems();
+  const needsName = items.some((item) => item.package && !item.package.renewal);
+  const known = basket.back?.booking ?? items.find((item) => item.reservation)?.reservation;
+  const fields = new CustomerFields(counter.till, { known, required: needsName ? ["name"] : [] });
+  const customer = make("details", { class: "disclosure", open: needsName }, make("summary", {}, t("till-customer")), fields.element);
+  customer.addEventListener("invalid", () => (customer.open = true), { capture: true });
+  const separate = notice("warn", "");
+  // The node may refuse an exchange after the dialog has opened.
+  const showKind = () => {
+    customer.hidden = !basket.sells || basket.isExchange(tender);
+    separate.hidden = customer.hidden || basket.back === null;
+    if (!separate.hidden) separate.firstChild.textContent = separateWords(basket);
+  };
+  due.element.addEventListener("change", showKind);
+  showKind();
   const asking = dialog(basket.sells ? payLabel(basket, tender) : t("till-kind-return"), [
     due.element,
+    separate,
     basket.back && counter.till.awaitsCard(basket.back.booking.id) ? notice("warn", t("till-void-unpaid")) : null,
     basket.back && basket.sells && tender === "card" && due.amount > 0 && counter.till.office.branch !== null ? notice("warn", t("till-return-before-card")) : null,
     ...(basket.back ? returnWarnings(counter.till, basket.back.booking, basket.back.tickets) : []),
@@ -122,15 +141,17 @@ export function pay(counter, tender) {
     ...((tender === "cash" && due.amount > 0) || cardPart ? cashGiven(due) : []),
     note && basket.sells ? field(note, "note", { required: true, maxlength: 300 }) : null,
     basket.back && reasonField(texts.word("till-kind", basket.sells ? "exchange" : "return")),
-    basket.sells && !basket.isExchange(tender) ? customer : null,
+    customer,
   ], {
     submit: basket.back ? t("till-confirm") : t("till-sell"),
     act: async (values) => {
       if (cardPart && !((card() ?? 0) > 0 && card() < due.amount)) throw mistake(t("till-card-part-invalid"));
+      const wasExchange = basket.isExchange(tender);
       await due.confirm();
+      if (wasExchange && !basket.isExchange(tender)) throw mistake(t("till-read-warning"));
       const given = values.given === undefined ? undefined : amountOf(values.given, currency);
       if (given !== undefined && given < due.cash) throw mistake(t("till-too-little", { amount: money(due.cash - given, currency) }));
-      return due.ring(counter, { ...basket.trade(values), is_exchange: basket.isExchange(tender), tender, given, card: card(), note: values.note });
+      return due.ring(counter, { ...basket.trade(values, customer.hidden ? {} : fields.read()), is_exchange: basket.isExchange(tender), tender, given, card: card(), note: values.note });
     },
   });
   asking.dataset.ofBasket = "";

@@ -2,7 +2,7 @@
 
 import { Refused } from "../api.js";
 import { make } from "../elements.js";
-import { aside, count, dialog, entry, field } from "../office/forms.js";
+import { aside, count, dialog, entry, explain, field } from "../office/forms.js";
 import { language, t } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { amountField, amountOf } from "./drawer.js";
@@ -15,16 +15,18 @@ export function readQuote({ till }, trade) {
   return till.connection.call("POST", `${till.path}/quotes`, trade);
 }
 
-/** Quotes the basket for cash: as an exchange if the node accepts one, otherwise as a sale and a return. @param {Counter} counter @returns {Promise<Quote>} */
+/** Quotes the basket for cash: as an exchange if the node accepts one, otherwise as a sale and a return, with the `refusal`. @param {Counter} counter @returns {Promise<Quote>} */
 export async function quoteBasket(counter) {
   const trade = { ...counter.basket.toQuote(), tender: "cash" };
+  let refusal;
   try {
     if (counter.basket.isExchangeable) return { ...(await readQuote(counter, { ...trade, is_exchange: true })), isExchange: true };
   } catch (error) {
     // A temporary failure must not make the customer pay the full price again.
     if (!(error instanceof Refused && error.status >= 400 && error.status < 500 && ![408, 429].includes(error.status))) throw error;
+    refusal = explain(error);
   }
-  return readQuote(counter, trade);
+  return { ...(await readQuote(counter, trade)), refusal };
 }
 
 /** The basket's entries for whatever a quote adds to the listed tickets. @param {Quote} quote @param {number} listed their sum @param {string} currency */

@@ -44,23 +44,28 @@ async function startItem({ basket, dates, seating, till }, offer) {
   await seating.open(find(offer?.performance_ids[0]) ?? basket.date);
 }
 
+/** Puts a subscriber's seats in the basket. @param {Counter} counter @param {Package | undefined} offer @param {Renewal} renewal */
+export async function renew(counter, offer, renewal) {
+  const { basket } = counter;
+  if (!offer) throw mistake(t("till-renewal-closed"));
+  if (basket.back) throw mistake(t("till-return-separately"));
+  await startItem(counter, { ...offer, renewal });
+  const map = counter.seating.source;
+  if (!(map instanceof HallMap)) return;
+  basket.lines = renewal.seats.map((seat) => ({ ...map.place(seat.id), concession: seat.concession }));
+  basket.choose(basket.lines, null);
+}
+
 /** @param {Counter} counter @param {Package} offer */
 function findRenewal(counter, offer) {
-  const { basket, till } = counter;
+  const { till } = counter;
   const search = field(t("till-subscriber"), "q");
   const found = make("div", { "aria-live": "polite" });
-  const renew = async (/** @type {Renewal} */ renewal) => {
-    await startItem(counter, { ...offer, renewal });
-    const map = counter.seating.source;
-    if (!(map instanceof HallMap)) return;
-    basket.lines = renewal.seats.map((seat) => ({ ...map.place(seat.id), concession: seat.concession }));
-    basket.choose(basket.lines, null);
-  };
   const find = async () => {
     const query = new URLSearchParams({ package_id: offer.id, q: search.querySelector("input").value });
     /** @type {{items: Renewal[], next: ?string}} */
     const { items, next } = await till.connection.read(`${till.path}/renewals?${query}`);
-    const entries = items.map((renewal) => entry(renewal.name, renewal.seats.map(({ place }) => place), button(t("till-renew"), () => renew(renewal))));
+    const entries = items.map((renewal) => entry(renewal.name, renewal.seats.map(({ place }) => place), button(t("till-renew"), () => renew(counter, offer, renewal))));
     found.replaceChildren(lines(entries, t("till-nothing-found")), next ? aside(t("till-find-more")) : "");
   };
   const submit = button(t("till-search"), find, { look: "" });

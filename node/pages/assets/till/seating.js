@@ -4,10 +4,8 @@ import { make } from "../elements.js";
 import { datesOf, dateWords, formatStart } from "../office/dates.js";
 import { button, dialog, explain, field, mistake, notice, row, select } from "../office/forms.js";
 import { HallMap } from "../office/hall-map.js";
-import { Hall } from "../seat-map/hall.js";
 import { t } from "../texts.js";
 import { list } from "../words.js";
-import { showSeatOwner } from "./bookings.js";
 import { keep } from "./connection.js";
 
 /** @import { Package, Performance, Place } from "../office/shapes.js" */
@@ -53,7 +51,7 @@ export class Seating {
     this.places.replaceChildren(date?.is_cancelled ? notice("warn", t("till-called-off-words")) : "");
     if (!date || date.is_cancelled) return;
     const on = {
-      pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => (basket.isKept(place.id) ? this.#pick(place) : showSeatOwner(this.counter, place)),
+      pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => (basket.isKept(place.id) ? this.#pick(place) : this.counter.search(({ showSeatOwner }) => showSeatOwner(this.counter, place))),
       change: () => this.dropGone(), reset: () => this.open(date),
     };
     try {
@@ -66,7 +64,7 @@ export class Seating {
       this.places.replaceChildren(source.element);
       this.where.append(...source.wishes().map(([value, words]) => new Option(words, value)));
       source.start();
-      for (const hall of others.map((seats) => new Hall(seats))) source.taken(hall.ids.filter((_, seat) => !hall.isFree(seat)));
+      if (source instanceof HallMap) source.excludeTaken(others);
     } catch (error) {
       if (opening === this.#openings) this.places.replaceChildren(notice("bad", explain(error), button(t("try-again"), on.reset)));
     }

@@ -19,7 +19,7 @@ use marquee_state::messages::{self, ExtendedDraft, ExtendedSubject};
 use super::{read_ledger, till_baskets};
 use crate::messaging::queueing::SHARD_TIMEOUT;
 use crate::quotas::Quotas;
-use crate::selling::{SalesError, unexpected_outcome};
+use crate::selling::{SalesError, packages, unexpected_outcome};
 use crate::{NodeServices, Problem, kinds};
 
 /// Creates or replaces a reservation's payment link, and queues its e-mail.
@@ -92,6 +92,8 @@ pub async fn send_renewal_link(
     if package.definition.performances.iter().any(|date| node.selling().is_online_sale_stopped(*date)) {
         return Err(SalesError::Suspended.into());
     }
+    // The link of an unpublished package would not open.
+    packages::public_package(node, package.id).await?;
     let until_ms = package.definition.renewal.map_or(0, |terms| terms.until_ms);
     let Ok(to) = parse_recipient(&renewal.buyer.email) else { return Ok((renewal, until_ms, false)) };
     link_quotas(node, package.id.partition(), &to).count(key).await?;

@@ -54,6 +54,9 @@ till-invoice-credit = Gutschrift auf die Rechnung
 till-invoice-paid = Bereits bezahlte Beträge erstattet der Veranstalter per Überweisung. Zahlen Sie nichts aus.
 till-free-why = Grund für die Freikarte
 till-customer = Kundendaten angeben
+till-customer-hint = Um einen bekannten Kunden zu wählen, geben Sie Name, E-Mail-Adresse oder Telefonnummer ein.
+till-address = Postanschrift
+till-staff-note = Interne Notiz
 till-email = E-Mail, für die Tickets und bei Änderungen
 till-sell = Verkaufen
 till-confirm = Bestätigen
@@ -84,8 +87,14 @@ till-unprinted = Belege, die auf den Druck warten: { $count }
 till-print-here = Beleg { $number } über den Browser drucken
 
 till-find = Buchung suchen
-till-find-what = Name, E-Mail, Telefon, Platz oder Buchungsnummer
-till-find-hint = Durchsucht alle kommenden und vergangenen Termine. Telefonnummern finden nur Reservierungen.
+till-find-what = Name, E-Mail, Telefon, Platz, Buchungsnummer oder Kartencode
+till-find-hint = Durchsucht alle kommenden und vergangenen Termine. Sie können einen Namen um den Titel einer Vorstellung ergänzen.
+till-find-enter = Drücken Sie die Eingabetaste, um nach diesem Code zu suchen.
+till-find-as-booking = Stattdessen Buchungen durchsuchen
+till-find-subscribers = Abonnenten, die noch nicht verlängert haben
+till-find-similar = Ähnliche Namen
+till-similar = Ähnlicher Name
+till-renewal-closed = Die Verlängerungsfrist ist abgelaufen.
 till-find-more = Es kann weitere geben. Tippen Sie, um sie einzugrenzen.
 till-find-further = Weitersuchen
 till-seat-no-booking = Für { $place } gibt es keine Buchung oder Reservierung. Der Platz liegt in einem Warenkorb oder ist nicht im Verkauf.
@@ -101,6 +110,20 @@ till-tick = Für Erstattung oder Umtausch kreuzen Sie die Tickets an, die zurüc
 till-taken-back = Rückgabe
 till-back-online = bis zu { $amount } gehen online zurück, nicht an dieser Kasse
 till-exchange-hint = Zum Umtausch wählen Sie andere Plätze, auch an einem anderen Termin.
+till-not-exchange = Dies ist eine Erstattung und ein neuer Verkauf, kein Umtausch.
+till-exchange-needs = Ein Umtausch braucht einen neuen Platz je Ticket, keinen Code und keine Extras, Bar- oder Kartenzahlung und die Berechtigung zum Erstatten.
+till-move = Plätze wechseln
+till-move-from = Bisherige Plätze: { $seats }
+till-move-to = Neue Plätze: { $seats }
+till-move-words = { $count ->
+    [one] Der Wechsel gilt zum bezahlten Preis für den letzten Termin und die Verlängerung.
+   *[other] Der Wechsel gilt zum bezahlten Preis für { $count } Termine und die Verlängerung.
+}
+till-move-choose = { $count ->
+    [one] Wählen Sie einen Platz.
+   *[other] Wählen Sie { $count } Plätze.
+}
+till-moved = neue Plätze: { $seats }
 till-owed = Offene Erstattung
 till-cancelled = Storniert
 till-used = Am Einlass benutzt
@@ -135,13 +158,19 @@ till-reserve = Reservieren
 till-phone = Telefon
 till-reserve-minutes = Verfällt ohne Abholung, Minuten vor Beginn
 till-reserved-until = reserviert bis { $when }
-till-reserve-without-extras = Eine Reservierung und ihr Zahlungslink gelten nur für die Tickets, ohne Aktionscode und Extras. Der Gesamtbetrag weicht daher ab.
+till-reserve-without-extras = Eine Reservierung gilt nur für die Tickets, ohne Aktionscode und Extras. Der Gesamtbetrag weicht daher ab.
+till-reserve-one = Eine Reservierung gilt für Einzeltickets einer Vorstellung. Um diese Plätze zu halten, senden Sie einen Zahlungslink.
 till-link = Zahlungslink
 till-link-email = E-Mail-Adresse für einen Zahlungslink
 till-link-hours = Zahlungsfrist des Links in Stunden
 till-link-send = Zahlungslink senden
 till-link-sent = Zahlungslink an { $email } gesendet
-till-link-failed = Die Plätze sind reserviert, aber das Senden des Zahlungslinks ist fehlgeschlagen.
+till-link-no-cards = Ein Zahlungslink kann keine Geschenkkarten oder Mehrfachkarten verkaufen. Verkaufen Sie sie hier, oder verweisen Sie auf den Shop.
+till-link-no-card-payment = Entfernen Sie die Geschenk- oder Mehrfachkarte. Der Kunde kann ihren Code beim Bezahlen des Links eingeben.
+till-link-separately = Ein Abonnement, eine Verlängerung und eine Reservierung brauchen jeweils einen eigenen Zahlungslink. Entfernen Sie die anderen Posten.
+till-link-renewal = Der Abonnent erhält seinen Verlängerungslink erneut. Er gilt für die zurückgehaltenen Plätze:
+till-link-other-seats = Ein Verlängerungslink gilt nur für die zurückgehaltenen Tickets. Für andere kassieren Sie hier.
+till-link-no-email = Dieser Abonnent hat keine E-Mail-Adresse. Kopieren Sie den Link und senden Sie ihn selbst, oder verlängern Sie an der Kasse.
 till-link-not-sent = Die E-Mail konnte nicht gesendet werden, weil diese Kasse offline oder der E-Mail-Versand nicht eingerichtet ist. Versuchen Sie es später erneut, oder kopieren Sie den Link und senden Sie ihn selbst.
 till-collect = Abholen
 till-release = Freigeben

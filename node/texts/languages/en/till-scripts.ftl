@@ -56,6 +56,9 @@ till-invoice-credit = Invoice credit
 till-invoice-paid = The organizer transfers any refund to the buyer’s bank account. Pay nothing out.
 till-free-why = Reason for comp
 till-customer = Add customer details
+till-customer-hint = To pick a known customer, type a name, e-mail address or phone number.
+till-address = Postal address
+till-staff-note = Staff note
 till-email = E-mail for tickets and updates
 till-sell = Sell
 till-confirm = Confirm
@@ -86,8 +89,14 @@ till-unprinted = Receipts waiting to print: { $count }
 till-print-here = Print receipt { $number } from the browser
 
 till-find = Find booking
-till-find-what = Name, e-mail, phone, seat or booking number
-till-find-hint = Searches all upcoming and past performances. Phone numbers find reservations only.
+till-find-what = Name, e-mail, phone, seat, booking number or card code
+till-find-hint = Searches all upcoming and past performances. You can add the title of a performance to a name.
+till-find-enter = Press Enter to search for this code.
+till-find-as-booking = Search bookings instead
+till-find-subscribers = Subscribers who have not renewed
+till-find-similar = Similar names
+till-similar = Similar name
+till-renewal-closed = The renewal period has ended.
 till-find-more = There may be more results. Type to narrow the search.
 till-find-further = Search further
 till-seat-no-booking = { $place } has no booking or reservation. It is held by a customer or off sale.
@@ -103,6 +112,20 @@ till-tick = Select the tickets to refund or exchange.
 till-taken-back = Returned
 till-back-online = up to { $amount } is refunded online, not at this till
 till-exchange-hint = To exchange, select new seats for any performance.
+till-not-exchange = This is a refund and a new sale, not an exchange.
+till-exchange-needs = An exchange needs one new seat for each ticket, no code or extras, payment in cash or by card, and the permission to refund.
+till-move = Move seats
+till-move-from = Current seats: { $seats }
+till-move-to = New seats: { $seats }
+till-move-words = { $count ->
+    [one] The move covers the last date and the renewal, at the price paid.
+   *[other] The move covers { $count } dates and the renewal, at the price paid.
+}
+till-move-choose = { $count ->
+    [one] Select one seat.
+   *[other] Select { $count } seats.
+}
+till-moved = moved to { $seats }
 till-owed = Refund owed
 till-cancelled = Canceled
 till-used = Used at the door
@@ -137,13 +160,19 @@ till-reserve = Reserve
 till-phone = Phone
 till-reserve-minutes = Release if not collected (minutes before the start)
 till-reserved-until = reserved until { $when }
-till-reserve-without-extras = A reservation and its payment link cover only the tickets, without the promo code or extras. The total will differ.
+till-reserve-without-extras = A reservation covers only the tickets, without the promo code or extras. The total will differ.
+till-reserve-one = A reservation covers single tickets for one performance. To keep these seats, use Payment link.
 till-link = Payment link
 till-link-email = E-mail address for a payment link
 till-link-hours = Hours to pay by link
 till-link-send = Send payment link
 till-link-sent = payment link sent to { $email }
-till-link-failed = The seats are reserved, but sending the payment link failed.
+till-link-no-cards = A payment link cannot sell gift cards or passes. Sell them here, or ask the caller to buy them in the shop.
+till-link-no-card-payment = Remove the gift card or pass. The caller can enter its code when paying the link.
+till-link-separately = A season ticket, a renewal and a reservation each need their own payment link. Remove the other items.
+till-link-renewal = The subscriber gets their renewal link again. It offers the seats that are kept for them:
+till-link-other-seats = A renewal link offers only the tickets that are kept for the subscriber. For others, take the payment here.
+till-link-no-email = This subscriber has no e-mail address. Copy the link and send it yourself, or renew at the till.
 till-link-not-sent = The e-mail could not be sent, because this box office is offline or e-mail is not set up. Try again later, or copy the link and send it yourself.
 till-collect = Collect
 till-release = Release

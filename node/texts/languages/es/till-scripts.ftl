@@ -54,6 +54,9 @@ till-invoice-credit = Abono en la factura
 till-invoice-paid = El organizador devuelve por transferencia el importe ya pagado. No entregue dinero.
 till-free-why = Motivo de la invitación
 till-customer = Añadir datos del cliente
+till-customer-hint = Para elegir a un cliente conocido, escriba un nombre, un correo o un teléfono.
+till-address = Dirección postal
+till-staff-note = Nota interna
 till-email = Correo, para las entradas y avisos de cambios
 till-sell = Vender
 till-confirm = Confirmar
@@ -84,8 +87,14 @@ till-unprinted = Recibos pendientes de imprimir: { $count }
 till-print-here = Imprimir el recibo { $number } con el navegador
 
 till-find = Buscar reserva
-till-find-what = Nombre, correo, teléfono, butaca o número de reserva
-till-find-hint = Busca en todas las funciones, próximas y pasadas. El teléfono solo encuentra reservas sin pagar.
+till-find-what = Nombre, correo, teléfono, butaca, número de reserva o código de tarjeta
+till-find-hint = Busca en todas las funciones, próximas y pasadas. Puede añadir el título de una función al nombre.
+till-find-enter = Pulse Intro para buscar este código.
+till-find-as-booking = Buscar en las reservas
+till-find-subscribers = Abonados que aún no han renovado
+till-find-similar = Nombres parecidos
+till-similar = Nombre parecido
+till-renewal-closed = El plazo de renovación ha terminado.
 till-find-more = Puede haber más. Escriba para acotar.
 till-find-further = Seguir buscando
 till-seat-no-booking = { $place } no tiene ninguna reserva. La butaca está retenida por un cliente o fuera de venta.
@@ -101,6 +110,20 @@ till-tick = Para una devolución o un cambio, marque las entradas que se entrega
 till-taken-back = Devolución
 till-back-online = hasta { $amount } se devuelven en línea, no en esta caja
 till-exchange-hint = Para cambiar, elija otras butacas, de cualquier función.
+till-not-exchange = Esto es un reembolso y una venta nueva, no un cambio.
+till-exchange-needs = Un cambio requiere una butaca nueva por entrada, sin código ni extras, pago en efectivo o con tarjeta y permiso para reembolsar.
+till-move = Cambiar de butacas
+till-move-from = Butacas actuales: { $seats }
+till-move-to = Butacas nuevas: { $seats }
+till-move-words = { $count ->
+    [one] El cambio vale para la última función y la renovación, al precio pagado.
+   *[other] El cambio vale para { $count } funciones y la renovación, al precio pagado.
+}
+till-move-choose = { $count ->
+    [one] Elija una butaca.
+   *[other] Elija { $count } butacas.
+}
+till-moved = butacas nuevas: { $seats }
 till-owed = Devolución pendiente
 till-cancelled = Anulada
 till-used = Usada en la puerta
@@ -135,13 +158,19 @@ till-reserve = Apartar
 till-phone = Teléfono
 till-reserve-minutes = Se libera si no se recoge, minutos antes del inicio
 till-reserved-until = apartado hasta { $when }
-till-reserve-without-extras = El apartado y su enlace de pago solo incluyen las entradas, sin el código promocional ni los extras. El total será distinto.
+till-reserve-without-extras = El apartado solo incluye las entradas, sin el código promocional ni los extras. El total será distinto.
+till-reserve-one = Un apartado incluye entradas sueltas de una sola función. Para guardar estas butacas, use Enlace de pago.
 till-link = Enlace de pago
 till-link-email = Correo electrónico para un enlace de pago
 till-link-hours = Horas para pagar con el enlace
 till-link-send = Enviar enlace de pago
 till-link-sent = enlace de pago enviado a { $email }
-till-link-failed = Los asientos están apartados, pero falló el envío del enlace de pago.
+till-link-no-cards = Un enlace de pago no puede vender tarjetas regalo ni bonos. Véndalos aquí o remita al cliente a la tienda.
+till-link-no-card-payment = Quite la tarjeta regalo o el bono. El cliente puede introducir su código al pagar el enlace.
+till-link-separately = Un abono, una renovación y un apartado necesitan cada uno su propio enlace de pago. Quite los demás artículos.
+till-link-renewal = El abonado recibe de nuevo su enlace de renovación. Vale para las butacas que tiene guardadas:
+till-link-other-seats = Un enlace de renovación solo ofrece las entradas guardadas para el abonado. Para otras, cobre aquí.
+till-link-no-email = Este abonado no tiene correo electrónico. Copie el enlace y envíelo usted, o renueve en la taquilla.
 till-link-not-sent = No se pudo enviar el correo porque esta taquilla no tiene conexión o el correo no está configurado. Inténtelo más tarde, o copie el enlace y envíelo usted.
 till-collect = Recoger
 till-release = Liberar

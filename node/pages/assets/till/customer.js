@@ -1,0 +1,102 @@
+/** The fields for a customer's name and contact details. Typing a name offers the customers whom the venue knows. */
+
+import { make } from "../elements.js";
+import { button, field, labelled } from "../office/forms.js";
+import { t } from "../texts.js";
+
+/** @import { Contact, Customer } from "../office/shapes.js" */
+
+/** The pause in typing after which the node is asked. */
+export const PAUSE_MS = 200;
+const SUGGESTIONS_MAX = 4;
+
+export class CustomerFields {
+  /** @type {Partial<Customer>} */
+  #known = {};
+  #isReserved = false;
+  #isPicked = false;
+  #timer = 0;
+
+  /**
+   * @param {import("./till.js").Till} till
+   * @param {{known?: ?Partial<Customer>, required?: string[], hasEmail?: boolean}} [options] `required` has field names
+   */
+  constructor(till, { known, required = [], hasEmail = true } = {}) {
+    this.till = till;
+    // A branch knows no customers, and stores no contact details.
+    const isVenue = till.office.branch === null;
+    const text = (/** @type {string} */ label, /** @type {string} */ name, /** @type {number} */ maxlength) => labelled(label, make("textarea", { class: "input", name, rows: 2, maxlength }));
+    this.suggestions = make("div", { class: "stack-s till-customers", "aria-live": "polite", "data-testid": "customers" });
+    this.element = make("div", { class: "stack" },
+      field(t("office-name"), "name", { pattern: ".*\\S.*", ...(isVenue && { hint: t("till-customer-hint"), oninput: () => this.#suggest() }) }),
+      this.suggestions,
+      hasEmail ? field(t("till-email"), "email", { type: "email", maxlength: 254 }) : null,
+      ...(isVenue ? [field(t("till-phone"), "phone", { type: "tel", maxlength: 50 }), text(t("till-address"), "address", 300), text(t("till-staff-note"), "staffNote", 1000)] : []));
+    for (const name of required) this.#input(name).required = true;
+    this.#fill(known ?? {});
+  }
+
+  /**
+   * Returns the fields as a sale takes them. Details that the node already has for this customer are left out, so
+   * that a box office's old copy cannot replace newer ones.
+   * @param {string[]} [always] details to include anyway
+   * @returns {{name?: string, email?: string, contact?: Contact}}
+   */
+  read(always = []) {
+    const value = (/** @type {string} */ name) => this.#input(name)?.value.trim() ?? "";
+    const email = value("email");
+    const isSamePerson = this.#isReserved || (email !== "" && email === this.#known.email);
+    const stored = isSamePerson ? this.#known.contact : undefined;
+    const entered = Object.entries({ phone: value("phone"), address: value("address"), note: value("staffNote") });
+    const changed = entered.filter(([name, text]) => text !== (stored?.[name] ?? "") || (text && always.includes(name)));
+    return { name: value("name") || undefined, email: email || undefined, contact: changed.length > 0 ? Object.fromEntries(changed) : undefined };
+  }
+
+  /** @param {string} name @returns {?HTMLInputElement} */
+  #input(name) {
+    return this.element.querySelector(`[name=${name}]`);
+  }
+
+  /** @param {Partial<Customer>} known a reservation passes its details on to its order */
+  #fill(known) {
+    this.#known = known;
+    this.#isPicked = false;
+    this.#isReserved = "places" in known;
+    const { name, email, contact } = known;
+    for (const [key, value] of Object.entries({ name, email, phone: contact?.phone, address: contact?.address, staffNote: contact?.note })) {
+      const input = this.#input(key);
+      if (input && input.value !== value) input.value = value ?? "";
+    }
+    this.suggestions.replaceChildren();
+  }
+
+  #suggest() {
+    clearTimeout(this.#timer);
+    const { connection, office } = this.till;
+    const q = this.#input("name").value;
+    // Another name must not keep the details of the customer who was picked before.
+    if (this.#isPicked) this.#fill({ name: q });
+    const read = async () => {
+      // The clerk can type the details if the lookup fails.
+      const found = q.trim().length < 2 ? null : await connection.read(`/v1/offices/${office.id}/customers?${new URLSearchParams({ q })}`).catch(() => null);
+      if (q === this.#input("name").value) this.suggestions.replaceChildren(...(found?.items ?? []).slice(0, SUGGESTIONS_MAX).map((customer) => this.#option(customer)));
+    };
+    this.#timer = window.setTimeout(read, PAUSE_MS);
+  }
+
+  /** @param {Customer} customer */
+  #option(customer) {
+    const details = [customer.is_similar && t("till-similar"), ...contactWords(customer)].filter(Boolean).join(" · ");
+    return button(make("span", { class: "till-date" }, make("span", { class: "strong" }, customer.name), " ", make("span", { class: "soft small" }, details)), () => {
+      this.#fill(customer);
+      this.#isPicked = true;
+      const submit = /** @type {HTMLElement} */ (this.element.closest("form").querySelector("button:not([type])"));
+      submit.focus();
+    }, { look: "quiet option" });
+  }
+}
+
+/** Lists the details that tell customers of one name apart. @param {Partial<Customer>} customer @returns {string[]} */
+export function contactWords({ email, contact }) {
+  return [email, contact?.phone, contact?.address?.replaceAll("\n", ", ")].filter(Boolean);
+}

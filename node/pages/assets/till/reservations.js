@@ -1,0 +1,57 @@
+/** Reservations: making one for a customer who pays later, and collecting or releasing it. */
+
+import { dateWords, when } from "../office/dates.js";
+import { aside, button, count, counted, dialog, entry, mistake, notice, readFirst } from "../office/forms.js";
+import { t, texts } from "../texts.js";
+import { tickets } from "../words.js";
+import { toBasket } from "./bookings.js";
+import { CustomerFields } from "./customer.js";
+import { askForLink } from "./payment-link.js";
+
+/** @import { Reservation } from "../office/shapes.js" */
+/** @import { Counter } from "./counter.js" */
+
+/** Keeps the basket's places unpaid. @param {Counter} counter */
+export function reserve(counter) {
+  const { basket, till } = counter;
+  if (!basket.isPlain) throw mistake(t("till-reserve-one"));
+  const { promo_code: code, add_ons: addOns = [], donation } = basket.options;
+  const customer = new CustomerFields(till, { required: ["name"], hasEmail: false });
+  dialog(t("till-reserve"), [
+    code || addOns.length > 0 || donation ? notice("warn", t("till-reserve-without-extras")) : null,
+    customer.element,
+    count(t("till-reserve-minutes"), "minutes", { value: 30, required: true }),
+  ], {
+    submit: t("till-reserve"),
+    act: ({ minutes }) => {
+      const { name, contact: { phone, ...others } = {} } = customer.read();
+      const contact = Object.keys(others).length > 0 ? others : undefined;
+      return counter.post(`/v1/performances/${basket.date?.id}/reservations`, { selection: basket.selection(), name, phone, contact, until_minutes_before: counted(minutes) });
+    },
+  }).dataset.ofBasket = "";
+}
+
+/** @param {Counter} counter @param {Reservation} reservation @param {() => unknown} changed */
+export function reservationEntry(counter, reservation, changed) {
+  const { connection, office } = counter.till;
+  const isCancelled = reservation.call_reason === "cancelled";
+  const parts = reservation.linked ?? [reservation];
+  const labels = parts.map((part) => {
+    const date = counter.dates.find(({ id }) => id === part.performance_id);
+    return date ? dateWords(office, date) : reservation.performanceLabel;
+  });
+  const release = () => dialog(reservation.name, [
+    readFirst(isCancelled ? t("till-release-cancelled-words") : t("till-release-words")),
+    ...labels.map((label) => aside(label)),
+  ], { submit: t("till-release"), look: "danger", act: () => connection.call("DELETE", `/v1/reservations/${reservation.id}`).then(changed) });
+  const content = isCancelled
+    ? [reservation.performanceLabel, tickets(reservation.places.length)]
+    : [...labels, tickets(parts.flatMap(({ places }) => places).length), t("till-reserved-until", { when: when(office, reservation.expires_at) })];
+  const call = reservation.call_reason && texts.word("till-call", reservation.call_reason);
+  const actions = [
+    button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation, labels))),
+    button(t("till-link-send"), () => askForLink(counter, reservation)),
+  ];
+  return entry(reservation.name, [reservation.package_name, ...content, reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, reservation.contact?.note, call],
+    ...(isCancelled ? [] : actions), button(t("till-release"), release));
+}

@@ -1,0 +1,125 @@
+/** The search box: purchases, reservations, subscribers who have not renewed, and gift cards. */
+
+import { make } from "../elements.js";
+import { aside, button, closeDialogs, dialog, entry, explain, field, lines, notice } from "../office/forms.js";
+import { t } from "../texts.js";
+import { bookingEntry, readMatches, showBooking } from "./bookings.js";
+import { PAUSE_MS, contactWords } from "./customer.js";
+import { checkCard } from "./gift-cards.js";
+import { askForRenewalLink } from "./payment-link.js";
+import { renew } from "./products.js";
+import { reservationEntry } from "./reservations.js";
+
+/** @import { Matches, Package, Place, Reservation, Subscriber } from "../office/shapes.js" */
+/** @import { Counter } from "./counter.js" */
+
+/** Results per request. */
+const PAGE_SIZE = 20;
+/** A request scans a bounded number of orders. After this many requests, the clerk decides whether to search further. */
+const PAGES_MAX = 5;
+/** A card's code is money, so the search must not put it in a URL while it is being typed. */
+const CODE_START = /^[a-z\d]{4}([ -]?[a-z\d]{4})*([ -]?[a-z\d]{0,3})$/i;
+const CODE_CHARS_MIN = 16;
+
+/** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter */
+export function findBookings(counter) {
+  const { basket: { date } } = counter;
+  const search = field(t("till-find-what"), "q", { hint: t("till-find-hint") });
+  const typed = () => search.querySelector("input").value.trim();
+  const found = make("div", { class: "stack-s", "data-testid": "found" });
+  let searches = 0;
+  let timer = 0;
+  /** Shows a search's elements, unless a later search has begun. @param {() => Promise<(Node | null)[]>} read */
+  const show = async (read) => {
+    clearTimeout(timer);
+    const nth = ++searches;
+    const elements = await read().catch((error) => [notice("bad", explain(error))]);
+    if (nth === searches) found.replaceChildren(...elements.filter(Boolean));
+  };
+  /** @param {Matches[]} [earlier] the pages that are already shown */
+  const find = (earlier = []) => show(async () => {
+    const q = typed();
+    const pages = [...earlier];
+    const count = () => pages.flatMap((page) => [...page.items, ...page.reservations]).length;
+    const wanted = count() + PAGE_SIZE;
+    do {
+      const cursor = pages.at(-1)?.next;
+      pages.push(await readMatches(counter, { q, limit: String(PAGE_SIZE), all_performances: String(q !== ""), per_purchase: "true", ...(date && { performance_id: date.id }), ...(cursor && { cursor }) }));
+    } while (pages.at(-1).next && count() < wanted && pages.length < earlier.length + PAGES_MAX && q === typed() && found.isConnected);
+    const further = pages.at(-1).next ? [aside(t("till-find-more")), button(t("till-find-further"), () => find(pages))] : [];
+    return [...results(counter, pages, () => find()), ...further];
+  });
+  const findCard = () => show(async () => {
+    try {
+      const { title, details } = await checkCard(counter, typed());
+      return [lines([entry(`${t("till-gift-card")} · ${title}`, details)], "")];
+    } catch (error) {
+      // Another system's barcode can look like a code.
+      return [notice("warn", explain(error)), button(t("till-find-as-booking"), () => find())];
+    }
+  });
+  search.addEventListener("input", () => {
+    clearTimeout(timer);
+    if (startsCode(typed())) show(async () => [aside(t("till-find-enter"))]);
+    else timer = window.setTimeout(() => find(), PAUSE_MS);
+  });
+  dialog(t("till-find"), [search, found], { isWide: true }).addEventListener("submit", async () => {
+    const isCode = startsCode(typed()) && typed().replace(/[ -]/g, "").length >= CODE_CHARS_MIN;
+    await (isCode ? findCard() : find());
+    found.querySelector("button")?.focus();
+  });
+  find();
+}
+
+/** Opens the booking or reservation that has a seat in the selected performance. @param {Counter} counter @param {Place} seat */
+export async function showSeatOwner(counter, seat) {
+  try {
+    const { items: [booking], reservations: [reservation] } = await readMatches(counter, { performance_id: counter.basket.date?.id, seat_id: seat.id });
+    // After a double click, or if the clerk has moved on.
+    if (document.querySelector("dialog[open]")) return;
+    if (booking) showBooking(counter, booking);
+    else if (reservation) dialog(seat.words, [lines([reservationEntry(counter, reservation, closeDialogs)], "")], { isWide: true });
+    else counter.tell("warn", t("till-seat-no-booking", { place: seat.words }));
+  } catch (error) {
+    counter.tell("bad", explain(error));
+  }
+}
+
+/** Names have lowercase letters and no digits, and phone numbers have no letters. @param {string} text */
+function startsCode(text) {
+  if (text.length <= 4 || !CODE_START.test(text)) return false;
+  if (!/[a-z]/i.test(text)) return text.replace(/\D/g, "").length >= CODE_CHARS_MIN;
+  return /\d/.test(text) || /^\w{4}-\w{4}-/.test(text) || /^[A-Z]{16}$/.test(text);
+}
+
+/** Lists the exact matches, then the subscribers, then the similar names. @param {Counter} counter @param {Matches[]} pages @param {() => unknown} changed */
+function results(counter, pages, changed) {
+  const [{ subscribers = [], has_more_subscribers: hasMore, similar = [], similar_reservations: similarReservations = [] }] = pages;
+  const links = new Set();
+  // One entry stands for all reservations of a payment link, except those of canceled performances.
+  const isFirstOfLink = (/** @type {Reservation} */ { id, linked = [] }) => !linked.some((part) => part.id === id) || (!links.has(linked[0].id) && links.add(linked[0].id));
+  const entries = (/** @type {Pick<Matches, "items" | "reservations">} */ { reservations, items }) => [
+    ...reservations.filter(isFirstOfLink).map((reservation) => reservationEntry(counter, reservation, changed)),
+    ...items.map((booking) => bookingEntry(counter, booking)),
+  ];
+  const exact = pages.flatMap(entries);
+  const section = (/** @type {string} */ id, /** @type {string} */ title, /** @type {HTMLElement[]} */ list) => (list.length > 0 ? make("section", { class: "stack-s", "data-testid": id }, make("h3", {}, title), lines(list, "")) : null);
+  const others = [
+    section("subscribers", t("till-find-subscribers"), subscribers.map((subscriber) => subscriberEntry(counter, subscriber))),
+    hasMore ? aside(t("till-find-more")) : null,
+    section("similar", t("till-find-similar"), entries({ reservations: similarReservations, items: similar })),
+  ];
+  return [exact.length > 0 || !others.some(Boolean) ? lines(exact, t("till-nothing-found")) : null, ...others];
+}
+
+/** @param {Counter} counter @param {Subscriber} subscriber */
+function subscriberEntry(counter, subscriber) {
+  const { connection, path } = counter.till;
+  const start = async () => {
+    /** @type {{packages: Package[]}} */
+    const { packages } = await connection.read(`${path}/products`);
+    await renew(counter, packages.find(({ id }) => id === subscriber.package_id), subscriber);
+  };
+  const details = [subscriber.is_similar && t("till-similar"), subscriber.package_name, ...subscriber.seats.map(({ place }) => place), ...contactWords(subscriber), subscriber.contact?.note];
+  return entry(subscriber.name, details, button(t("till-renew"), start), button(t("till-link-send"), () => askForRenewalLink(counter, subscriber.package_id, subscriber)));
+}
