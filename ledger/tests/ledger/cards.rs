@@ -2,6 +2,8 @@
 //!
 //! Seats 0 to 9 cost 10.00, and seats 10 to 19 cost 20.00. The gateway charges at least 0.50.
 
+mod corrections;
+
 use std::sync::Arc;
 
 use marquee_ledger::basket::{BasketHold, BasketOrder};
@@ -622,10 +624,19 @@ impl Shop {
 
     /// Returns the order that has the payment.
     fn order_holds(&mut self, holds: &[HoldId], cards: &[CardId]) -> Result<OrderId, ExtendedRefusal> {
+        let codes = cards.iter().map(|card| self.credential(*card)).collect();
+        self.order_with_codes(holds, codes)
+    }
+
+    fn order_with_codes(
+        &mut self,
+        holds: &[HoldId],
+        codes: Vec<CardCredential>,
+    ) -> Result<OrderId, ExtendedRefusal> {
         let holds = holds.iter().map(|hold| BasketHold::new(*hold, fixture::secret_for("ann"))).collect();
         let mut request = BasketOrder::new(holds, fixture::guest_buyer("ann"), fixture::sandbox_payment());
         request.payment.checkout = Some(Box::new(Checkout { minimum_charge: 50, ..Checkout::default() }));
-        request.cards = cards.iter().map(|card| self.credential(*card)).collect();
+        request.cards = codes;
         let outcome = self.submit(&ExtendedCommand::OrderHolds(Box::new(request)))?;
         let ExtendedOutcome::BasketOrdered(placed) = outcome else { panic!("{outcome:?}") };
         Ok(placed.first_order)

@@ -22,6 +22,7 @@ mod box_office;
 mod branding;
 mod browsing;
 mod campaigns;
+mod card_corrections;
 mod card_holders;
 mod card_sales;
 mod catalog;

@@ -63,9 +63,12 @@ impl Model {
         let by_seller = cancellation(line.order, CancellingParty::Seller);
         if let Some(card) = self.sold_card(&line) {
             let result = self.shop().apply(Command::Cancel(by_seller));
-            assert_eq!(result.is_ok(), self.available(card) == CARD_PRICE, "{result:?}");
+            let is_adjusted = self.cards[card].is_adjusted;
+            assert_eq!(result.is_ok(), self.available(card) == CARD_PRICE && !is_adjusted, "{result:?}");
+            self.reach("AdjustedCardKept", is_adjusted);
             result.ok()?;
             self.cards[card].value = 0;
+            self.cards[card].is_canceled = true;
         } else if self.rng.u8(..3) == 0 {
             let source = Box::new(CreditSource::Cancellation(by_seller));
             self.shop()
@@ -158,11 +161,11 @@ impl Model {
             self.shop().apply(Command::SettleRefund { order, refund, result: Ok(()) }).unwrap();
         }
         self.shop().report(order, paid.worth(), DisputeLost);
-        let card = paid.lines.iter().find_map(|line| self.sold_card(line));
+        let card = paid.lines.iter().filter(|line| line.is_live).find_map(|line| self.sold_card(line));
         self.baskets[index] = Basket { refunded: paid.rest, dispute: Some(DisputeLost), ..paid };
         self.baskets[index].set_live(false);
         let card = card?;
-        self.cards[card].value = 0;
+        self.cards[card].value -= CARD_PRICE;
         self.reach("SpentCardChargedBack", self.balance(card) < 0)
     }
 

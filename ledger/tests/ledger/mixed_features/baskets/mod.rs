@@ -1,9 +1,11 @@
 //! Sequences in which baskets of tickets, series and cards compete for a few seats and balances, online and at a till.
-//! Payments fail, come late or are disputed, performances are canceled, and the venue moves.
+//! Payments fail, come late or are disputed, staff correct and pay out cards, performances are canceled, and the
+//! venue moves.
 //!
 //! The model predicts every seat, charge, refund and balance, and reads only ids and codes from the ledger. The audit
 //! after each command also compares the balances with the liability account.
 
+mod adjustments;
 mod after_sales;
 mod checkout;
 mod model;
@@ -33,6 +35,8 @@ const ACTIONS: &[(usize, Action)] = &[
     (3, Model::expire),
     (3, Model::issue_card),
     (1, Model::toggle_block),
+    (3, Model::correct_card),
+    (4, Model::pay_out_card),
     (12, Model::cancel_line),
     (3, Model::refund_remaining),
     (4, Model::change_seat),
@@ -70,6 +74,11 @@ fn random_sequences_book_each_basket_completely_and_refund_each_part_to_its_sour
         "Disputed",
         "SpentCardChargedBack",
         "Moved",
+        "CorrectedUp",
+        "CorrectedDown",
+        "ConcurrentCorrection",
+        "PaidOut",
+        "AdjustedCardKept",
     ];
     let actions: Vec<Action> =
         ACTIONS.iter().flat_map(|(weight, action)| std::iter::repeat_n(*action, *weight)).collect();

@@ -74,8 +74,12 @@ pub(super) struct Line {
 
 pub(super) struct Card {
     pub(super) id: CardId,
-    /// The value that the card got, or 0 if its sale was reversed.
+    /// The value that the card got, with its corrections, and without its payouts and the reversal of its sale.
     pub(super) value: i64,
+    /// The sum of the corrections.
+    pub(super) corrections: i64,
+    pub(super) is_adjusted: bool,
+    pub(super) is_canceled: bool,
     pub(super) is_pass: bool,
     pub(super) is_blocked: bool,
     pub(super) funded_by: Option<usize>,
@@ -195,7 +199,16 @@ impl Model {
     }
 
     pub(super) fn add_card(&mut self, id: CardId, value: i64, is_pass: bool, funded_by: Option<usize>) {
-        self.cards.push(Card { id, value, is_pass, is_blocked: false, funded_by });
+        self.cards.push(Card {
+            id,
+            value,
+            corrections: 0,
+            is_adjusted: false,
+            is_canceled: false,
+            is_pass,
+            is_blocked: false,
+            funded_by,
+        });
     }
 
     /// A bank transfer debits the cards at checkout. The result is negative if a spent card was charged back.
