@@ -154,6 +154,7 @@ routes! {
     POST   "/v1/offices/{id}/keys"                                Id       Holder                      Usual Small Api  1 Never  NoStore Off    => OFFICE_KEYS_POST;
     DELETE "/v1/offices/{id}/keys/current"                        Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => OFFICE_KEY_DELETE;
     GET    "/v1/offices/{id}/bookings"                            Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("offices.bookings.view") => OFFICE_BOOKINGS;
+    GET    "/v1/offices/{id}/customers"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("offices.customers.view") => OFFICE_CUSTOMERS;
     PUT    "/v1/bookings/{id}/note"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => BOOKING_NOTE_PUT;
     POST   "/v1/performances/{id}/reservations"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RESERVATIONS_POST;
     DELETE "/v1/reservations/{id}"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RESERVATION_DELETE;

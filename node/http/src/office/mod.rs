@@ -44,6 +44,7 @@ pub(crate) fn router(app: &App) -> Routes {
     offices::router(app)
         .merge(members::router(app))
         .merge(bookings::router(app))
+        .merge(customers::router(app))
         .merge(phone_orders::router(app))
         .merge(tills::router(app))
         .merge(products::router(app))

@@ -36,7 +36,7 @@ pub(crate) struct ContactDetailsForm {
 }
 
 /// A customer's contact details. An unknown one is empty.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = ContactDetails)]
 pub(crate) struct ContactBody {
     /// The phone number.
