@@ -25,7 +25,7 @@ struct Call {
 }
 
 pub(crate) fn reserve_command(selection: Selection) -> OfficeCommand {
-    let reservation = Reservation { name: "Ann".to_owned(), phone: String::new(), until_ms_before: 0 };
+    let reservation = Reservation { name: "Ann".to_owned(), phone: "555".to_owned(), until_ms_before: 0 };
     OfficeCommand::Desk(DeskCommand::Reserve {
         performance: PERFORMANCE,
         selection,
@@ -197,6 +197,20 @@ fn canceling_the_performance_ends_a_payment_in_progress() {
         .unwrap();
     assert_eq!(call.capture(order).status, OrderStatus::Unfulfilled);
     assert!(!call.is_held_after(0));
+}
+
+#[test]
+fn a_paid_link_keeps_the_phone_number_from_feature_level_21_on() {
+    for (level, phone) in [(levels::ORDER_EXTENSIONS, ""), (levels::CONTACT_DETAILS, "555")] {
+        let mut call = Call::new();
+        call.ledger.level = level;
+        let order = call.check_out("ann").unwrap();
+        call.capture(order);
+        assert_eq!(
+            call.ledger.read(|reader| reader.order_extension(order)).unwrap().contact.phone.text,
+            phone
+        );
+    }
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Adopting the changes that a restore discarded.
 
 use marquee_ledger::command::{CancellingParty, PaymentChoice};
+use marquee_ledger::contact::ContactInput;
+use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::debts::{DebtAction, DebtSettlement, UNCONFIRMED_REFUND};
 use marquee_ledger::discarded::{Difference, DiscardedChange, DiscardedCommand, DiscardedRefusal};
 use marquee_ledger::lost_payments::GatewayRefund;
@@ -132,6 +134,28 @@ fn an_order_extension_is_adopted_and_erased() {
     assert_eq!(taken_by(&restored), Some(email));
     restored.apply(Command::Anonymise { orders: vec![order], account: None, erasure: None }).unwrap();
     assert_eq!(taken_by(&restored).as_deref(), Some(""));
+}
+
+#[test]
+fn contact_details_are_adopted_unless_their_buyer_was_erased() {
+    for is_erased in [false, true] {
+        let (mut lost, mut restored, known) = histories();
+        lost.0.level = levels::CONTACT_DETAILS;
+        restored.0.level = levels::CONTACT_DETAILS;
+        let input = ContactInput::filled("555", "", "");
+        let records = vec![CustomerRecord::Order(known)];
+        let correction =
+            ContactCorrection::new(known.partition(), records, lost.order(known).buyer.email, input);
+        lost.0.apply_extended(None, &ExtendedCommand::CorrectContact(Box::new(correction))).unwrap();
+        let new = lost.exchange(request(known, LATER, &[0, 1]));
+        restored.record_changes_of(&lost);
+        if is_erased {
+            restored.apply(Command::Anonymise { orders: vec![known], account: None, erasure: None }).unwrap();
+        }
+        restored.adopt_change(known).unwrap();
+        let phone = |id| restored.0.read(|reader| reader.order_extension(id)).unwrap().contact.phone.text;
+        assert_eq!([known, new].map(phone), [if is_erased { "" } else { "555" }; 2]);
+    }
 }
 
 #[test]

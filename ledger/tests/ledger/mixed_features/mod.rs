@@ -17,6 +17,7 @@
 //! | [`ticket_limits`] | separate sequences in which a few people try to exceed the limits of two performances |
 //! | [`stock`] | separate sequences with a limited tier and add-on |
 //! | [`answers`] | separate sequences in which staff correct answers |
+//! | [`contacts`] | separate sequences in which staff correct contact details |
 //! | [`imports`] | separate sequences that add imported orders to the newest feature level |
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
 //! | [`baskets`] | separate sequences, with their own model, that mix baskets, series, gift cards, passes and a till |
@@ -75,6 +76,7 @@ mod books;
 mod cancellations;
 mod checkout;
 mod codes;
+mod contacts;
 mod corrections;
 mod counter;
 mod coverage;

@@ -75,36 +75,61 @@ async fn find_customers(
     Query(search): Query<CustomerSearch>,
 ) -> Result<axum::Json<KnownCustomers>, Problem> {
     who.authorize(&app, office, StaffPermission::Counter)?;
-    let owner = venue_owner(&app, office).filter(|_owner| office.is_venue_office()).ok_or(OfficeRefusal::OtherOffice)?;
+    let owner = venue_owner(&app, office)
+        .filter(|_owner| office.is_venue_office())
+        .ok_or(OfficeRefusal::OtherOffice)?;
     let text = truncate_search(search.q.as_deref().unwrap_or_default().trim());
-    let items = if text.is_empty() { Vec::new() } else { run_blocking(move || list_customers(&app, office, owner, &text)).await? };
+    let items = if text.is_empty() {
+        Vec::new()
+    } else {
+        run_blocking(move || list_customers(&app, office, owner, &text)).await?
+    };
     Ok(axum::Json(KnownCustomers { items }))
 }
 
-fn list_customers(app: &App, office: OfficeId, owner: OrganizationId, text: &str) -> Result<Vec<KnownCustomer>, Problem> {
+fn list_customers(
+    app: &App,
+    office: OfficeId,
+    owner: OrganizationId,
+    text: &str,
+) -> Result<Vec<KnownCustomer>, Problem> {
     let (mut exact, next) = find_purchases(&app.replica, office, None, text, None, PURCHASES_MAX)?;
-    exact.orders.retain(|order| Resource::sale(order).organization(&app.replica.catalog_cache().read()) == Some(owner));
+    exact.orders.retain(|order| {
+        Resource::sale(order).organization(&app.replica.catalog_cache().read()) == Some(owner)
+    });
     let listed = next.is_none().then(|| exact.orders.iter().map(Order::purchase_id).collect());
-    let query = LookupQuery::new(Selection::new(Some(owner), [office.venue()]), OrderFilter::matching(text), listed);
+    let query =
+        LookupQuery::new(Selection::new(Some(owner), [office.venue()]), OrderFilter::matching(text), listed);
     let lookup = query.read(&app.replica, &app.replica.snapshot()?)?;
 
     let mut matches = Vec::new();
     for (_rank, found) in lookup.subscribers {
-        matches.push((found.is_similar, CustomerRecord::Renewal(found.package.id, found.renewal.id), found.renewal.buyer));
+        matches.push((
+            found.is_similar,
+            CustomerRecord::Renewal(found.package.id, found.renewal.id),
+            found.renewal.buyer,
+        ));
     }
-    matches.extend(exact.orders.into_iter().map(|order| (false, CustomerRecord::Order(order.id), order.buyer)));
-    matches.extend(lookup.orders.into_iter().map(|(_rank, order)| (true, CustomerRecord::Order(order.id), order.buyer)));
+    matches
+        .extend(exact.orders.into_iter().map(|order| (false, CustomerRecord::Order(order.id), order.buyer)));
+    matches.extend(
+        lookup.orders.into_iter().map(|(_rank, order)| (true, CustomerRecord::Order(order.id), order.buyer)),
+    );
     matches.sort_by_key(|(is_similar, ..)| *is_similar);
     let mut customers = Vec::<KnownCustomer>::new();
     for (is_similar, record, mut buyer) in matches {
         buyer.email = buyer.email.to_lowercase();
         let is_listed = !buyer.email.is_empty() && customers.iter().any(|known| known.email == buyer.email);
-        if is_listed || (buyer.name.is_empty() && buyer.email.is_empty()) || customers.len() == CUSTOMERS_MAX {
+        if is_listed || (buyer.name.is_empty() && buyer.email.is_empty()) || customers.len() == CUSTOMERS_MAX
+        {
             continue;
         }
         let contact = contact_for_clerk(app, owner, record, &buyer)?;
         // Rows that look the same would fill a sale in the same way. Their records stay apart.
-        if !customers.iter().any(|known| (&known.name, &known.email, &known.contact) == (&buyer.name, &buyer.email, &contact)) {
+        if !customers
+            .iter()
+            .any(|known| (&known.name, &known.email, &known.contact) == (&buyer.name, &buyer.email, &contact))
+        {
             customers.push(KnownCustomer { name: buyer.name, email: buyer.email, contact, is_similar });
         }
     }

@@ -4,6 +4,7 @@ mod account_deletion;
 mod baskets;
 mod branches;
 mod card_controls;
+mod contacts;
 pub(crate) mod credentials;
 mod devices;
 mod doors;

@@ -60,6 +60,30 @@ pub(super) async fn correct_buyer(
     Ok(())
 }
 
+/// The details reach every item and the renewal, and stay hidden from the buyer.
+pub(super) async fn correct_contact(
+    theater: &Theater,
+    purchase: &Purchase,
+    item: usize,
+) -> Result<(), Refusal> {
+    let note = format!("Remember {}", theater.unique_number());
+    let path = format!("bookings/{}/customer", purchase.items[item].order);
+    accepted(theater.seller.send("PATCH", &path, json!({"note": note})).await)?;
+    {
+        let state = theater.show.house.app.replica.snapshot().unwrap();
+        let ledger = state.ledger().unwrap();
+        for item in &purchase.items {
+            assert_eq!(ledger.order_extension(item.order).unwrap().contact.note.text, note, "{}", item.title);
+        }
+        let renewals = ledger.next_renewals(purchase.items[0].order).unwrap();
+        let notes: Vec<&String> =
+            renewals.iter().map(|(_series, renewal)| &renewal.contact.note.text).collect();
+        assert_eq!(notes, Vec::from_iter(purchase.has_renewal.then_some(&note)));
+    }
+    assert_lacks(body_text(&open(&mut theater.guest_browser(), &purchase.link).await?), &[&note]);
+    Ok(())
+}
+
 pub(super) async fn transfer_by_buyer(
     theater: &Theater,
     purchase: &mut Purchase,

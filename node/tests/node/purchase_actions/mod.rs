@@ -88,6 +88,7 @@ async fn act(theater: &Theater, purchase: &mut Purchase, cell: Cell) {
         Action::Resend => lookups::resend(theater, purchase, item).boxed_local(),
         Action::Export => lookups::export(theater, purchase, item).boxed_local(),
         Action::CorrectBuyer => changes::correct_buyer(theater, purchase, item).boxed_local(),
+        Action::CorrectContact => changes::correct_contact(theater, purchase, item).boxed_local(),
         Action::TransferByBuyer => changes::transfer_by_buyer(theater, purchase, item).boxed_local(),
         Action::TransferByStaff => changes::transfer_by_staff(theater, purchase, item).boxed_local(),
         Action::Exchange => changes::exchange(theater, purchase, item).boxed_local(),

@@ -42,9 +42,10 @@ pub(super) enum Action {
     MovePerformance,
     Scan,
     Erase,
+    CorrectContact,
 }
 
-const ACTIONS: [Action; 15] = [
+const ACTIONS: [Action; 16] = [
     Action::Find,
     Action::View,
     Action::Resend,
@@ -60,6 +61,7 @@ const ACTIONS: [Action; 15] = [
     Action::MovePerformance,
     Action::Scan,
     Action::Erase,
+    Action::CorrectContact,
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -173,6 +175,10 @@ pub(super) fn cells() -> Vec<Cell> {
             payment,
         }));
     }
+    // The action treats all items alike.
+    cells.retain(|cell| {
+        cell.action != Action::CorrectContact || cell.item + 1 == cell.kind.row().items.len().min(2)
+    });
     for pinned in PINNED {
         if !cells.contains(&pinned) {
             cells.push(pinned);

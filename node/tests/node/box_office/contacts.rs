@@ -1,0 +1,132 @@
+//! A customer's phone number, postal address and staff note at the till and in the back office.
+
+use serde_json::{Value, json};
+
+use super::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
+use crate::checkout_page::assert_shows;
+use crate::email_verification::confirm_email;
+use crate::organizer::organizer_browser;
+use crate::pages::body_text;
+use crate::sales_fixture::SalesFixture;
+use crate::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
+use crate::transactional_email::start_with_mail;
+
+/// Sells one seat for cash, with further fields of the sale. Returns the booking's id.
+async fn sell(show: &SalesFixture, clerk: &OfficeClient, fields: Value) -> String {
+    let mut sale = best_seats_sale(show.performance, 1);
+    sale.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    let trades = till_path(show.performance.office(), "/trades");
+    let receipt = clerk.post(&trades, json!({"sale": sale, "tender": "cash"})).await;
+    expect_str(&receipt["booking"]["id"]).to_owned()
+}
+
+async fn known_customers(show: &SalesFixture, clerk: &OfficeClient, words: &str) -> Vec<Value> {
+    let found = clerk.get(&format!("offices/{}/customers?q={words}", show.performance.office())).await;
+    found["items"].as_array().unwrap().clone()
+}
+
+#[tokio::test]
+async fn the_newest_entry_of_each_field_wins_and_only_staff_see_it() {
+    let (show, catcher) = Box::pin(start_with_mail()).await;
+    let (_office, seller, clerk) = open_till(&show).await;
+    let contact = json!({"phone": "312 555 0100", "address": "1 Quay\nChicago", "note": "<b>Aisle</b>"});
+    let first = sell(&show, &clerk, json!({"email": "zoe@example.com", "contact": contact})).await;
+    sell(&show, &clerk, json!({"email": "Zoe@example.com", "contact": {"phone": "312 555 0199"}})).await;
+    let body = json!({
+        "performance_id": show.performance, "best_available": {"quantity": 1}, "payment": {"method": "card_ok"},
+        "email": "zoe@example.com", "name": "Zoë Müller",
+    });
+    let event = show.house.app.selling.performance(show.performance).unwrap().event;
+    let online =
+        show.post(&format!("/v1/events/{event}/bookings"), &[("prefer", "wait=30")], &body).await.json();
+    let id = expect_str(&online["id"]);
+
+    let newest = json!({"phone": "312 555 0199", "address": "1 Quay\nChicago", "note": "<b>Aisle</b>"});
+    for (words, is_similar) in [("zoe@example.com", false), ("3125550199", false), ("Zoe+Muler", true)] {
+        let found = known_customers(&show, &clerk, words).await;
+        assert_eq!(found.len(), 1, "{words}: {found:?}");
+        assert_eq!((&found[0]["contact"], &found[0]["is_similar"]), (&newest, &json!(is_similar)), "{words}");
+    }
+    let mut staff = organizer_browser(&show.house);
+    assert_shows(
+        &staff.get(&format!("/organizer/orders/{id}")).await,
+        200,
+        &["312 555 0199", "1 Quay", "Aisle&#60;"],
+    );
+
+    let page = format!("/organizer/orders/{id}/customer");
+    let too_long = "9".repeat(51);
+    assert_shows(
+        &post(&mut staff, &page, &[("phone", &too_long)]).await,
+        422,
+        &[&too_long, "at most 50 characters"],
+    );
+    assert_shows(&post(&mut staff, &page, &[("phone", "=1+1"), ("address", "")]).await, 303, &[]);
+    let corrected = json!({"phone": "=1+1", "address": "", "note": "<b>Aisle</b>"});
+    assert_eq!(seller.get(&format!("bookings/{first}/customer")).await["contact"], corrected);
+    assert!(known_customers(&show, &clerk, "3125550100").await.is_empty());
+    assert!(body_text(&staff.get("/organizer/customers.csv").await).contains(",'=1+1,,<b>Aisle</b>"));
+    let log = staff.get("/organizer/audit.csv").await;
+    assert!(body_text(&log).contains("bookings.customer.submit") && !body_text(&log).contains("1+1"));
+
+    let token = [("x-order-token", expect_str(&online["token"]))];
+    assert!(!body_text(&show.get(&format!("/v1/bookings/{id}"), &token).await).contains("Aisle"));
+    assert!(show.get(&format!("/v1/bookings/{id}/customer"), &token).await.status.is_client_error());
+    let account = show.sign_up("zoe@example.com", "Zoë").await;
+    let headers = [("authorization", account.as_str())];
+    assert!(!body_text(&show.get("/v1/accounts/me/export", &headers).await).contains("Aisle"));
+    confirm_email(&show, &catcher, "zoe@example.com").await;
+    let export = show.get("/v1/accounts/me/export", &headers).await.json();
+    assert!(export["customer_details"].as_array().unwrap().contains(&corrected), "{export}");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_customer_without_an_email_address_keeps_the_details_of_their_reservation() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (office, seller, clerk) = open_till(&show).await;
+    let reservation = json!({
+        "selection": {"best_available": {"quantity": 1}}, "name": "Zoë Müller", "phone": "312 555 0100",
+        "contact": {"note": "Calls after five"},
+    });
+    let reserved = clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
+    let trades = till_path(office, "/trades");
+    let sale = json!({"performance_id": show.performance, "reservation_id": reserved["id"]});
+    let receipt =
+        clerk.post(&trades, json!({"sale": sale, "tender": "invoice", "note": "Quay School"})).await;
+    let id = expect_str(&receipt["booking"]["id"]);
+    let namesake = sell(&show, &clerk, json!({})).await;
+
+    let page = organizer_browser(&show.house).get(&format!("/organizer/orders/{id}/customer")).await;
+    assert_shows(&page, 200, &["312 555 0100", "Calls after five", "Still to pay"]);
+    assert_eq!(body_text(&page).matches("data-testid=\"purchase\"").count(), 1);
+    assert_eq!(seller.get(&format!("bookings/{namesake}/customer")).await["contact"]["phone"], "");
+    assert_eq!(known_customers(&show, &clerk, "muller").await.len(), 2);
+
+    let mut nameless = best_seats_sale(show.performance, 1);
+    nameless["name"] = json!("");
+    nameless["contact"] = json!({"phone": "1"});
+    assert_eq!(clerk.send("POST", &trades, json!({"sale": nameless, "tender": "cash"})).await.status, 422);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_imported_subscriber_has_a_page_before_their_first_order() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (_office, seller, clerk) = open_till(&show).await;
+    let season = Season::new(&show, json!({})).await;
+    let package = season.create(&IMPORTING).await;
+    season.import(&package, "", SUBSCRIBERS).await;
+    let renewals = seller.get(&format!("{}/renewals", &package[1..])).await;
+    let mut staff = organizer_browser(&show.house);
+    for (name, phone) in [("Bo", "312 555 0100"), ("Cy", "312 555 0199")] {
+        let renewal = renewals["items"].as_array().unwrap().iter().find(|renewal| renewal["name"] == name);
+        let page = format!("/organizer{package}/renewals/{}/customer", expect_str(&renewal.unwrap()["id"]));
+        assert_shows(&post(&mut staff, &page, &[("phone", phone)]).await, 303, &[]);
+        assert_shows(&staff.get(&page).await, 200, &[phone, "Fridays", "Not yet renewed"]);
+        assert_eq!(known_customers(&show, &clerk, &phone.replace(' ', "")).await[0]["name"], name);
+    }
+    let later = sell(&show, &clerk, json!({"email": "bo@example.com"})).await;
+    assert_eq!(seller.get(&format!("bookings/{later}/customer")).await["contact"]["phone"], "312 555 0100");
+    show.close().await;
+}
