@@ -147,6 +147,7 @@ office-refused-other-amount = Es ergibt sich ein anderer Betrag; nichts ist gebu
 office-refused-other-tender = Erstattet wird über die ursprüngliche Zahlungsart.
 office-refused-paid-separately = Ein Verkauf kann nur einen Veranstalter und jede Vorstellung nur einmal enthalten. Entfernen Sie eine Position und verkaufen Sie sie getrennt.
 office-refused-gift-card-unknown = Diese Spielstätte hat keine Karte mit diesem Code.
+office-refused-gift-card-guesses = Sie haben zu viele Codes versucht. Warten Sie zehn Minuten, oder bitten Sie eine andere Kassenkraft.
 office-refused-gift-card-empty = Die Karte ist aufgebraucht.
 office-refused-card-spent = Eine Karte dieses Verkaufs ist zumindest teilweise eingelöst, ausgebucht oder für eine Zahlung reserviert. Der Verkauf lässt sich daher nicht erstatten.
 office-refused-card-adjusted = Eine Karte dieses Verkaufs wurde korrigiert oder ausgezahlt. Der Verkauf lässt sich daher nicht erstatten.

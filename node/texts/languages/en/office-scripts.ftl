@@ -149,6 +149,7 @@ office-refused-other-amount = The total has changed, so nothing was recorded. Ch
 office-refused-other-tender = Refunds go to the original payment method.
 office-refused-paid-separately = A sale can have only one organizer, and each performance once. Remove an item and sell it separately.
 office-refused-gift-card-unknown = This venue has no card with this code.
+office-refused-gift-card-guesses = You have tried too many codes. Wait ten minutes, or ask a colleague.
 office-refused-gift-card-empty = The card is used up.
 office-refused-card-spent = A card of this sale is at least partly spent, written off or reserved for a payment, so the sale cannot be refunded.
 office-refused-card-adjusted = Staff have corrected or paid out a card of this sale, so the sale cannot be refunded.

@@ -147,6 +147,7 @@ office-refused-other-amount = El importe es otro; no se ha registrado nada. Rev�
 office-refused-other-tender = El dinero se devuelve por el mismo medio de pago.
 office-refused-paid-separately = Una venta solo admite un organizador y cada función una vez. Quite un elemento y véndalo por separado.
 office-refused-gift-card-unknown = Este recinto no tiene ninguna tarjeta con ese código.
+office-refused-gift-card-guesses = Ha probado demasiados códigos. Espere diez minutos o pida ayuda a un compañero.
 office-refused-gift-card-empty = La tarjeta no tiene saldo.
 office-refused-card-spent = Una tarjeta de esta venta está, al menos en parte, gastada, dada de baja o reservada para un pago, así que la venta no se puede reembolsar.
 office-refused-card-adjusted = El equipo ha corregido o pagado al titular una tarjeta de esta venta, así que la venta no se puede reembolsar.
