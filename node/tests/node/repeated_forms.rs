@@ -104,6 +104,7 @@ const REPLAYED: &[&str] = &[
     "/organizer/price-lists/{id}",
     "/organizer/price-lists/{id}/deletion",
     "/organizer/programme",
+    "/organizer/search",
     "/organizer/settings",
     "/organizer/settings/policy",
     "/organizer/settings/shares",

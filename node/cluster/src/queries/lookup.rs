@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::ReadQuery;
 use super::extended::ExtendedQuery;
 use super::indexed::Selection;
-use super::order_list::OrderFilter;
+use super::order_list::{OrderFilter, OrderListPage};
 use super::reservations::ReservationQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::name_cost::{NameScorer, UNMATCHED};
@@ -84,6 +84,14 @@ impl LookupQuery {
     /// search of several pages, the result has only subscribers.
     #[must_use]
     pub const fn new(selection: Selection, filter: OrderFilter, listed: Option<Vec<OrderId>>) -> Self {
+        Self { selection, filter, listed }
+    }
+
+    /// Creates the query that complements the first page of an order list. It does not wait again for unreachable venues.
+    #[must_use]
+    pub fn beside(page: &OrderListPage, mut selection: Selection, filter: OrderFilter) -> Self {
+        selection.venues.retain(|venue| !page.gaps.unreachable.contains(venue));
+        let listed = page.next.is_none().then(|| page.orders.iter().map(Order::purchase_id).collect());
         Self { selection, filter, listed }
     }
 

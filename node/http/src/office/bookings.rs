@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use marquee_cluster::queries::lookup::Lookup;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::office::OfficeRefusal;
@@ -30,6 +31,7 @@ use super::customers::contact_for_clerk;
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::phone_orders::LinkedReservation;
+use super::products::OfficeSubscriber;
 use super::purchases::OfficePurchase;
 use super::quotes::quote_return;
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
@@ -194,6 +196,20 @@ struct BookingSearchResults {
     items: Vec<OfficeBooking>,
     /// Matching reservations. All those of a performance are on the page that starts searching it.
     reservations: Vec<ReservationBody>,
+    /// One booking of up to 10 purchases whose names resemble `q`, closest first. Returned when counter staff search
+    /// `all_performances` and the exact matches fit on one page. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    similar: Vec<OfficeBooking>,
+    /// Up to 10 reservations whose names resemble `q`. Returned like `similar`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    similar_reservations: Vec<ReservationBody>,
+    /// Up to 20 subscribers who can still renew, closest first. Returned on the first page when counter staff search
+    /// `all_performances`. Omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    subscribers: Vec<OfficeSubscriber>,
+    /// Whether further subscribers match. Omitted if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_more_subscribers: bool,
     /// The performances of this page's bookings and reservations.
     performances: Vec<MatchedPerformance>,
     /// The cursor of the next page. A page may have a cursor although it has no matches.
@@ -218,8 +234,8 @@ struct BookingSearchQuery {
     /// The performance to search in, or to search first with `all_performances`. Not needed for a booking number.
     #[param(value_type = Option<String>)]
     performance_id: Option<PerformanceId>,
-    /// A booking or invoice number, an imported order's number or barcode, or words from a name, e-mail address, seat or
-    /// a reservation's phone number. Omit it to list all bookings, such as for a door list.
+    /// A booking or invoice number, an imported order's number or barcode, or a phone number, or words from a name,
+    /// e-mail address or seat. Omit it to list all bookings, such as for a door list.
     q: Option<String>,
     /// Whether to search the venue's upcoming performances, and then its past ones.
     all_performances: Option<bool>,
@@ -423,10 +439,24 @@ fn run_booking_search(
     is_counter: bool,
 ) -> Result<BookingSearchResults, Problem> {
     let (mut found, next) = find_matches(app, office, sought, page)?;
-    found.orders.retain(|order| sought.include_unpaid == Some(true) || !order.awaits_transfer());
-    let ids: BTreeSet<_> = (found.orders.iter().map(|order| order.performance))
-        .chain(found.reservations.iter().map(|(_id, _customer, hold)| hold.performance))
-        .collect();
+    let mut lookup = Lookup::default();
+    if let Some(text) = sought.q.as_deref().filter(|_text| is_counter && sought.seat_id.is_none())
+        && sought.all_performances == Some(true)
+        && page.decode_cursor::<search::VenueCursor>()?.is_none()
+    {
+        let listed = next.is_none().then(|| found.orders.iter().map(Order::purchase_id).collect());
+        lookup = search::look_up(&app.replica, office, text, listed)?;
+    }
+    let mut similar = Matches {
+        orders: lookup.orders.into_iter().map(|(_rank, order)| order).collect(),
+        reservations: lookup.reservations.into_iter().map(|(_rank, open)| open).collect(),
+    };
+    let mut ids = BTreeSet::new();
+    for matches in [&mut found, &mut similar] {
+        matches.orders.retain(|order| sought.include_unpaid == Some(true) || !order.awaits_transfer());
+        ids.extend(matches.orders.iter().map(|order| order.performance));
+        ids.extend(matches.reservations.iter().map(|(_id, _customer, hold)| hold.performance));
+    }
     let performances = ids.into_iter().filter_map(|id| {
         let showing = app.selling.performance_details_or_draft(id).filter(|showing| !showing.is_undated())?;
         Some(MatchedPerformance {
@@ -436,7 +466,7 @@ fn run_booking_search(
             starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
         })
     });
-    let items = found.orders.iter().map(|order| -> Result<OfficeBooking, Problem> {
+    let to_booking = |order: &Order| -> Result<OfficeBooking, Problem> {
         let mut booking = OfficeBooking::new(app, order.performance.office(), order, texts, &[])?;
         if is_counter {
             let purchase = app.selling.purchase_view(order)?;
@@ -452,15 +482,28 @@ fn run_booking_search(
                 seller.map(|seller| contact_for_clerk(app, seller, record, &order.buyer)).transpose()?;
         }
         Ok(booking)
-    });
-    let reservations = found.reservations.into_iter().map(|open| -> Result<ReservationBody, Problem> {
+    };
+    let to_reservation = |open: OpenReservation| -> Result<ReservationBody, Problem> {
         let mut reservation = ReservationBody::new(app, open, texts)?;
         reservation.contact.take_if(|_contact| !is_counter);
         Ok(reservation)
-    });
+    };
+    // A series whose dates are gone cannot be renewed, and must not fail the search.
+    let subscribers = lookup
+        .subscribers
+        .into_iter()
+        .filter_map(|(_rank, found)| OfficeSubscriber::new(app, texts, found).ok());
     Ok(BookingSearchResults {
-        items: items.collect::<Result<_, _>>()?,
-        reservations: reservations.collect::<Result<_, _>>()?,
+        items: found.orders.iter().map(to_booking).collect::<Result<_, _>>()?,
+        reservations: found.reservations.into_iter().map(to_reservation).collect::<Result<_, _>>()?,
+        similar: similar.orders.iter().map(to_booking).collect::<Result<_, _>>()?,
+        similar_reservations: similar
+            .reservations
+            .into_iter()
+            .map(to_reservation)
+            .collect::<Result<_, _>>()?,
+        subscribers: subscribers.collect(),
+        has_more_subscribers: lookup.has_more_subscribers,
         performances: performances.collect(),
         next,
     })
@@ -486,10 +529,13 @@ fn find_matches(
     let is_per_purchase = sought.per_purchase == Some(true) && sought.all_performances == Some(true);
     let row_of = |order: &Order| if is_per_purchase { order.purchase_id() } else { order.id };
     let mut numbered = search::find_by_number(replica, office, text)?.unwrap_or_default();
-    let mut listed = BTreeSet::new();
-    numbered.orders.retain(|order| listed.insert(row_of(order)));
     // Another system's order number can also be a name, a seat or a phone number, so it does not end the search.
     let is_exact = numbered.orders.iter().any(|order| !order.is_imported());
+    let is_in_scope =
+        |order: &Order| sought.all_performances == Some(true) || performance == Some(order.performance);
+    numbered.orders.extend(search::find_by_phone(replica, office, text)?.into_iter().filter(is_in_scope));
+    let mut listed = BTreeSet::new();
+    numbered.orders.retain(|order| listed.insert(row_of(order)));
     let is_first_page;
     let (mut found, next) = if sought.all_performances == Some(true) {
         let cursor: Option<search::VenueCursor> = page.decode_cursor()?;

@@ -1,15 +1,17 @@
 //! A till's lookups of packages, renewals and cards. They read only this node's data, so they work offline.
 
+use marquee_cluster::queries::lookup::SubscriberMatch;
 use marquee_ledger::card_products::CardProductKind;
 use marquee_ledger::cards::{CardRefusal, CardState, CardStatus};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::office::OfficeRefusal;
-use marquee_ledger::packages::{PackageKind, PackageOffer, Renewal};
+use marquee_ledger::packages::{Package, PackageKind, PackageOffer, Renewal};
 use marquee_ledger::{Currency, PackageId, PerformanceId, RenewalId};
 use marquee_services::office::{office_level, read_ledger, search};
 use marquee_services::selling::gift_cards::{find_card_for_clerk, parse_code};
+use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -100,6 +102,19 @@ struct TillRenewal {
     contact: ContactBody,
     /// Last season's seats.
     seats: Vec<TillRenewalSeat>,
+}
+
+/// An open renewal that a search for bookings has found.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct OfficeSubscriber {
+    #[serde(flatten)]
+    renewal: TillRenewal,
+    /// The series to renew.
+    #[schema(value_type = String)]
+    package_id: PackageId,
+    package_name: String,
+    /// Whether the name only resembles the search.
+    is_similar: bool,
 }
 
 /// A subscriber's seat or standing ticket.
@@ -219,12 +234,6 @@ async fn find_till_renewals(
     let package = package
         .filter(|package| package.id.partition() == venue)
         .ok_or_else(|| Problem::not_found("package"))?;
-    let performance = package.definition.performances.last().copied();
-    let map = SeatResolver::for_published_or_draft(
-        &at.app,
-        performance.ok_or_else(|| Problem::not_found("package"))?,
-    )?
-    .map;
     let replica = at.app.replica.clone();
     let after = page.decode_cursor::<RenewalId>()?;
     let limit = page.limit;
@@ -232,29 +241,42 @@ async fn find_till_renewals(
         run_blocking(move || Ok(search::find_open_renewals(&replica, package_id, &words, after, limit)?))
             .await?;
     let next = found.last().map(|last| last.id).filter(|_id| found.len() == limit);
-    let seat = |(place, concession): (SeatOrArea, String)| {
-        let id = match place {
-            SeatOrArea::Seat(seat) => map.id_prefix().seat_id(seat),
-            SeatOrArea::Area(area) => map.id_prefix().area_id(area),
+    let items = found.into_iter().map(|renewal| TillRenewal::new(&at.app, at.texts, &package, renewal));
+    Ok(axum::Json(PagedList::new(items.collect::<Result<_, _>>()?, next)))
+}
+
+impl TillRenewal {
+    fn new(app: &App, texts: Texts, package: &Package, renewal: Renewal) -> Result<Self, Problem> {
+        let performance =
+            package.definition.performances.last().ok_or_else(|| Problem::not_found("package"))?;
+        let map = SeatResolver::for_published_or_draft(app, *performance)?.map;
+        let seat = |(place, concession): (SeatOrArea, String)| {
+            let id = match place {
+                SeatOrArea::Seat(seat) => map.id_prefix().seat_id(seat),
+                SeatOrArea::Area(area) => map.id_prefix().area_id(area),
+            };
+            TillRenewalSeat { id: id.to_string(), place: format_seat(texts, &map, place), concession }
         };
-        TillRenewalSeat { id: id.to_string(), place: format_seat(at.texts, &map, place), concession }
-    };
-    let mut items = Vec::new();
-    for Renewal { id, buyer, seats, .. } in found {
-        items.push(TillRenewal {
+        let Renewal { id, buyer, seats, .. } = renewal;
+        Ok(Self {
             id,
-            contact: contact_for_clerk(
-                &at.app,
-                package.seller,
-                CustomerRecord::Renewal(package_id, id),
-                &buyer,
-            )?,
+            contact: contact_for_clerk(app, package.seller, CustomerRecord::Renewal(package.id, id), &buyer)?,
             name: if buyer.name.is_empty() { buyer.email.clone() } else { buyer.name },
             email: buyer.email,
             seats: seats.into_iter().map(seat).collect(),
-        });
+        })
     }
-    Ok(axum::Json(PagedList::new(items, next)))
+}
+
+impl OfficeSubscriber {
+    pub(super) fn new(app: &App, texts: Texts, found: SubscriberMatch) -> Result<Self, Problem> {
+        Ok(Self {
+            renewal: TillRenewal::new(app, texts, &found.package, found.renewal)?,
+            package_id: found.package.id,
+            package_name: found.package.definition.name,
+            is_similar: found.is_similar,
+        })
+    }
 }
 
 /// Check a gift card or pass at a till

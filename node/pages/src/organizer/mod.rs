@@ -80,6 +80,7 @@ mod bulk_price_list;
 mod calendar;
 mod cancellation;
 mod card_list;
+mod card_lookup;
 mod card_products;
 mod change_buyer;
 mod comps;
@@ -112,6 +113,7 @@ mod list_conditions;
 mod live_sales;
 mod localizer;
 mod logo;
+mod lookup_hits;
 pub(crate) mod navigation;
 mod order;
 mod order_emails;
@@ -164,6 +166,7 @@ mod waiting_room;
 mod waitlist;
 mod webhooks;
 
+pub(crate) use lookup_hits::LookupHits;
 use marquee_http::routing::Routes;
 use marquee_http::{App, routes};
 pub(crate) use order_items::has_remaining_dates;
@@ -176,6 +179,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER, dashboard::show_dashboard)
         .route(&routes::ORGANIZER_SWITCH, navigation::switch_organization)
         .route(&routes::ORGANIZER_SEARCH, search::show_results)
+        .route(&routes::ORGANIZER_SEARCH_POST, card_lookup::submit_search)
         .route(&routes::ORGANIZER_EVENTS, event_list::list_events)
         .route(&routes::ORGANIZER_BOX_OFFICES, box_office::list_box_offices)
         .route(&routes::ORGANIZER_VENUES, venues::list_venues)

@@ -4,6 +4,7 @@ use askama::Template;
 use axum::http::StatusCode;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
+use marquee_cluster::queries::lookup::LookupQuery;
 use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
@@ -23,6 +24,7 @@ use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
+use super::lookup_hits::{LookupHits, ROOT};
 use super::order_filters::{OrderFilterForm, encode_param, encode_params, select_orders};
 use super::purchase_rows::PurchaseRow;
 use super::search::SearchHit;
@@ -36,6 +38,7 @@ const PAGE_SIZE: usize = 50;
 struct OrdersPage {
     frame: PageLayout,
     reservations: Vec<ReservationHit>,
+    lookup: LookupHits,
     trail: Vec<Breadcrumb>,
     heading: String,
     lead: String,
@@ -101,6 +104,10 @@ pub(super) async fn list_orders(
         Ok(orders) => {
             let (found, reserved) = tokio::join!(orders.page(cursor, PAGE_SIZE), orders.reservations());
             page.reservations = ReservationHit::list(&organizer.page_context, &reserved);
+            if page.is_first_page {
+                page.lookup =
+                    LookupHits::load(&organizer.page_context, orders.look_up(&found).await, ROOT).await?;
+            }
             page.next = found.next.and_then(encode_cursor);
             page.gaps = found.gaps;
             page.rows = PurchaseRow::list(&organizer.page_context, &found.orders, &mut page.gaps).await?;
@@ -198,11 +205,15 @@ async fn render_list(
         filter.is_per_purchase = is_per_purchase;
         let selection = selling.seller_selection(Some(event.stamp.owner));
         let cursor = pagination.decode_cursor::<OrderListCursor>()?;
-        if cursor.is_none() {
+        let is_first_page = cursor.is_none();
+        let found = selling.list_orders(&selection, &filter, cursor, PAGE_SIZE).await;
+        if is_first_page {
             let reserved = selling.find_reservations(&selection, &filter).await;
             page.reservations = ReservationHit::list(&organizer.page_context, &reserved);
+            let queries = vec![LookupQuery::beside(&found, selection, filter)];
+            let similar = organizer.page_context.app.replica.look_up(queries).await;
+            page.lookup = LookupHits::load(&organizer.page_context, similar, ROOT).await?;
         }
-        let found = selling.list_orders(&selection, &filter, cursor, PAGE_SIZE).await;
         page.next = found.next.and_then(encode_cursor);
         page.gaps = found.gaps;
         found.orders
@@ -226,6 +237,7 @@ fn build_page(
     OrdersPage {
         frame: organizer.page_context.layout(NavItem::Organize),
         reservations: Vec::new(),
+        lookup: LookupHits::default(),
         trail,
         heading: organizer.localizer.t("org-orders"),
         lead,
@@ -245,12 +257,12 @@ fn build_page(
     }
 }
 
-pub(super) fn search_hit(organizer: &OrganizerContext, row: PurchaseRow) -> SearchHit {
+pub(super) fn search_hit(root: &str, row: PurchaseRow) -> SearchHit {
     let mut details =
         vec![row.title, row.outline, row.date.unwrap_or(row.placed).text, row.total, row.status.name];
     details.retain(|detail| !detail.is_empty());
     SearchHit {
-        href: organizer.order_path(row.id),
+        href: format!("{root}/orders/{}", row.id),
         title: format!("{} · {}", row.number, if row.buyer.is_empty() { &row.email } else { &row.buyer }),
         detail: details.join(" · "),
     }

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 use super::access::OrganizerContext;
+use super::lookup_hits::{LookupHits, ROOT};
 use super::order_filters::{encode_param, select_orders};
 use super::purchase_rows::PurchaseRow;
 use super::{customers, event_list, orders};
@@ -59,10 +60,10 @@ impl WordFilter {
     }
 }
 
-pub(super) struct SearchHit {
-    pub(super) href: String,
-    pub(super) title: String,
-    pub(super) detail: String,
+pub(crate) struct SearchHit {
+    pub(crate) href: String,
+    pub(crate) title: String,
+    pub(crate) detail: String,
 }
 
 struct HitGroup {
@@ -75,12 +76,27 @@ struct HitGroup {
 
 #[derive(Template)]
 #[template(path = "organizer/search.html")]
-struct SearchPage {
+pub(super) struct SearchPage {
     frame: PageLayout,
     reservations: Vec<ReservationHit>,
     words: String,
     groups: Vec<HitGroup>,
+    lookup: LookupHits,
     gaps: Gaps,
+}
+
+impl SearchPage {
+    /// Creates the page without results.
+    pub(super) fn new(organizer: &OrganizerContext, words: String) -> Self {
+        Self {
+            frame: organizer.page_context.layout(NavItem::Organize),
+            reservations: Vec::new(),
+            words,
+            groups: Vec::new(),
+            lookup: LookupHits::default(),
+            gaps: Gaps::default(),
+        }
+    }
 }
 
 /// Shows the matches. An order's number opens that order.
@@ -95,6 +111,7 @@ pub(super) async fn show_results(
         return Ok(redirect_to(&organizer.order_path(order)));
     }
     let mut reservations = Vec::new();
+    let mut lookup = LookupHits::default();
     if !words.is_empty() {
         groups.push(event_hits(&organizer, &query));
 
@@ -114,8 +131,9 @@ pub(super) async fn show_results(
         let selected = select_orders(&organizer, &params)?.per_purchase();
         let (found, reserved) = tokio::join!(selected.page(None, HITS_PER_KIND), selected.reservations());
         reservations = ReservationHit::list(&organizer.page_context, &reserved);
+        lookup = LookupHits::load(&organizer.page_context, selected.look_up(&found).await, ROOT).await?;
         let rows = PurchaseRow::list(&organizer.page_context, &found.orders, &mut gaps).await?;
-        let hits = rows.into_iter().map(|row| orders::search_hit(&organizer, row)).collect();
+        let hits = rows.into_iter().map(|row| orders::search_hit(ROOT, row)).collect();
         groups.push(HitGroup {
             list: "orders",
             title_key: "org-orders",
@@ -126,7 +144,7 @@ pub(super) async fn show_results(
     }
     groups.retain(|group| group.has_more || !group.hits.is_empty());
     let frame = organizer.page_context.layout(NavItem::Organize);
-    organizer.page_context.render(&SearchPage { frame, reservations, words, groups, gaps })
+    organizer.page_context.render(&SearchPage { frame, reservations, words, groups, lookup, gaps })
 }
 
 fn event_hits(organizer: &OrganizerContext, query: &SearchQuery) -> HitGroup {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
+use marquee_cluster::queries::lookup::LookupQuery;
 use marquee_cluster::queries::order_list::{OrderFilter, OrderListPage};
 use marquee_cluster::queries::support::ConversationSearchQuery;
 use marquee_cluster::reports::order_search::Keywords;
@@ -19,7 +20,7 @@ use marquee_state::support::{Conversation, ConversationStatus, QueueCursor};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
 
-use super::super::organizer::PurchaseRow;
+use super::super::organizer::{LookupHits, PurchaseRow};
 use super::super::support::conversations::{conversation_badge, format_utc_time};
 use super::super::support::reservations::ReservationHit;
 use super::super::web::visit::{
@@ -34,6 +35,7 @@ const PAGE_SIZE: usize = 50;
 struct QueuePage {
     frame: PageLayout,
     reservations: Vec<ReservationHit>,
+    lookup: LookupHits,
     words: String,
     is_mine: bool,
     states: Vec<StateFilterLink>,
@@ -162,6 +164,9 @@ pub(super) async fn show_queue(
         tokio::join!(listed, found, selling.find_reservations(&selection, &filter));
     let orders = PurchaseRow::list(&page_context, &found.orders, &mut found.gaps).await?;
     let listed = listed?;
+    let queries = Vec::from_iter((!sought.orders).then(|| LookupQuery::beside(&found, selection, filter)));
+    let lookup =
+        LookupHits::load(&page_context, page_context.app.replica.look_up(queries).await, root).await?;
     let account = match EmailAddress::lookup_forms(sought.q.trim()) {
         Ok(forms) if reach == AgentScope::All => {
             ok_within_timeout(page_context.app.accounts().find_by_email(&by, &forms)).await.flatten()
@@ -202,6 +207,7 @@ pub(super) async fn show_queue(
             .and_then(encode_cursor)
             .map(|cursor| sought.build_url(state.as_str(), Some(&cursor)) + "&orders=true"),
         reservations: ReservationHit::list(&page_context, &reserved),
+        lookup,
         gaps: found.gaps,
         states: states.into(),
         state: state.as_str(),

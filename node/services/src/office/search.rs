@@ -3,7 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::queries::indexed::{IndexQuery, Selection};
+use marquee_cluster::queries::lookup::{Lookup, LookupQuery};
+use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_cluster::queries::reservations::ReservationQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{
@@ -60,6 +63,36 @@ pub fn find_by_number(replica: &Replica, office: OfficeId, text: &str) -> Result
     let snapshot = replica.snapshot()?;
     let orders = referenced_orders(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
     Ok((!orders.is_empty()).then(|| Matches::new(orders, Vec::new())))
+}
+
+/// Returns the orders that have a phone number of `text`. Those with valid tickets come first, the upcoming ones before
+/// the past ones.
+pub fn find_by_phone(replica: &Replica, office: OfficeId, text: &str) -> Result<Vec<Order>, Failure> {
+    let snapshot = replica.snapshot()?;
+    let ids = snapshot.sales_index()?.orders_by_phone(&[office.venue()], text)?;
+    let mut orders = snapshot.ledger()?.orders(&ids)?;
+    orders.retain(is_findable);
+    let now_ms = replica.now_ms();
+    let catalog = replica.catalog_cache().read();
+    orders.sort_by_cached_key(|order| {
+        let performance = catalog.performance_or_draft(order.performance);
+        (order.valid_tickets().next().is_none(), performance.map(|date| search_position(date, None, now_ms)))
+    });
+    Ok(orders)
+}
+
+/// Returns the similar names and the open renewals of a venue-wide search. See [`LookupQuery::new`] for `listed`.
+pub fn look_up(
+    replica: &Replica,
+    office: OfficeId,
+    text: &str,
+    listed: Option<Vec<OrderId>>,
+) -> Result<Lookup, Failure> {
+    let query = LookupQuery::new(Selection::new(None, [office.venue()]), OrderFilter::matching(text), listed);
+    let mut found = query.read(replica, &replica.snapshot()?)?;
+    found.orders.retain(|(_rank, order)| is_findable(order));
+    found.subscribers.retain(|(_rank, subscriber)| subscriber.renewal.status == RenewalStatus::Open);
+    Ok(found)
 }
 
 /// Returns a page of one performance's matches and the cursor of the next page. The first page has all matching

@@ -49,6 +49,8 @@ pub(super) enum Guesser {
     CardNetwork(u32, Option<ClientNetwork>),
     /// The same, for the PINs of cards that exist.
     CardPinNetwork(u32, Option<ClientNetwork>),
+    /// A member who types gift card codes into the back office's search box.
+    BackOffice(AccountId),
     /// A browser or account that enters gift cards.
     CardVisitor(u128),
     /// All clients that enter a PIN for a venue's card, by the hash of its code.

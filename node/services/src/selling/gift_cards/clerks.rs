@@ -8,7 +8,7 @@ use marquee_ledger::promo_codes::code_key;
 use crate::office::read_ledger;
 use crate::selling::SalesService;
 use crate::selling::code_guesses::Guesser;
-use crate::{Problem, kinds};
+use crate::{Problem, RequestContext, kinds};
 
 const WINDOW_MS: u64 = 10 * 60_000;
 /// Distinct wrong codes per clerk and window.
@@ -48,6 +48,22 @@ pub fn count_preprinted_code(
     code: &CardCode,
 ) -> Result<(), Problem> {
     admit(selling, (Guesser::SellingClerk(venue, code_key(clerk)), PREPRINTED_LIMIT), Some(code))
+}
+
+/// Applies the limit of [`find_card_for_clerk`] to a code that the back office has searched for at all venues.
+///
+/// # Errors
+/// `gift-card-guesses` if the caller has entered too many wrong codes.
+pub fn count_searched_code(
+    context: &RequestContext,
+    code: &CardCode,
+    found: Option<&CardState>,
+) -> Result<(), Problem> {
+    if found.is_some_and(|state| state.card.code().is_some()) {
+        return Ok(());
+    }
+    let limit = (Guesser::BackOffice(context.account()?.account), WRONG_LIMIT);
+    admit(context.selling(), limit, found.is_none().then_some(code))
 }
 
 fn admit(selling: &SalesService, limit: (Guesser, usize), counted: Option<&CardCode>) -> Result<(), Problem> {

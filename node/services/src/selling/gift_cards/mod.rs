@@ -17,7 +17,7 @@ use marquee_ledger::cards::{CardCode, CardRefusal, CardStatus};
 use marquee_state::partition::Partition;
 
 pub use self::changes::{CardChange, CardChangeValues, change_card, change_card_with};
-pub use self::clerks::{count_preprinted_code, find_card_for_clerk};
+pub use self::clerks::{count_preprinted_code, count_searched_code, find_card_for_clerk};
 pub(crate) use self::entry::enter_cards;
 pub use self::entry::{card_balance, quote_cards};
 pub use self::import::CardImport;

@@ -6,6 +6,7 @@ use std::str::FromStr;
 use futures_util::future::join_all;
 use marquee_cluster::queries::extras::ExtrasQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::queries::lookup::{Lookup, LookupQuery};
 use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor, OrderListPage, OrderListQuery};
 use marquee_cluster::queries::reservations::ReservationMatch;
 use marquee_compile_once::compile_once;
@@ -137,6 +138,16 @@ impl SellerOrders {
             found.extend(self.context.selling().find_reservations(selection, filter).await);
         }
         found
+    }
+
+    /// Returns the subscribers and similar names that complement the `first` page.
+    #[compile_once]
+    pub async fn look_up(&self, first: &OrderListPage) -> Lookup {
+        let mut queries = Vec::new();
+        for (selection, filter) in &self.parts {
+            queries.push(LookupQuery::beside(first, selection.clone(), filter.clone()));
+        }
+        self.context.replica().look_up(queries).await
     }
 
     /// Returns the page behind `cursor`.
