@@ -70,6 +70,7 @@
 mod abandoned_exchanges;
 mod answers;
 mod bank_transfers;
+mod basket_links;
 mod baskets;
 mod bookkeeping;
 mod books;

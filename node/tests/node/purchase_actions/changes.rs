@@ -247,7 +247,7 @@ pub(super) async fn credit_remaining(
         balances.push(card["balance"].as_i64().unwrap());
     }
     match purchase.payment {
-        Payment::Online | Payment::Cash | Payment::Elsewhere => {
+        Payment::Online | Payment::Link | Payment::Cash | Payment::Elsewhere => {
             assert_eq!(balances, [amount], "{}", email.text)
         }
         Payment::Invoice | Payment::GiftCard => {

@@ -101,7 +101,7 @@ impl Purchase {
     /// Records that an amount returns the way it came.
     pub(super) fn return_money(&mut self, amount: i64) {
         match self.payment {
-            Payment::Online => self.money.refunded += amount,
+            Payment::Online | Payment::Link => self.money.refunded += amount,
             Payment::Cash | Payment::Elsewhere => self.money.owed += amount,
             Payment::Invoice => self.money.due -= amount,
             Payment::GiftCard => self.money.card_balance += amount,

@@ -12,6 +12,7 @@ use super::purchase::{Item, Money, Person, Purchase};
 use super::table::{Kind, Payment};
 use super::theater::{CARD_TITLE, PACKAGE_PRICE, PLAYS, Performance, Theater};
 use crate::box_office::{expect_str, till_path};
+use crate::pages::body_text;
 use crate::sales_fixture::ORGANIZER;
 use crate::test_node::build_request;
 use crate::transactional_email::first_link;
@@ -79,6 +80,7 @@ impl Season {
             Payment::Online => {
                 self.sell_online(theater, &buyer, json!({"payment": {"method": "card_ok"}})).await
             }
+            Payment::Link => self.sell_by_link(theater, &buyer).await,
             Payment::Cash => self.sell_at_till(theater, &buyer, json!({"tender": "cash"})).await,
             Payment::Invoice => {
                 self.sell_at_till(theater, &buyer, json!({"tender": "invoice", "note": "School, 1 Main St"}))
@@ -107,7 +109,7 @@ impl Season {
             has_renewal: self.next_series.is_some(),
         };
         match payment {
-            Payment::Online | Payment::Cash | Payment::Elsewhere => {}
+            Payment::Online | Payment::Link | Payment::Cash | Payment::Elsewhere => {}
             Payment::Invoice => purchase.money.due = purchase.total(),
             Payment::GiftCard => purchase.money.card_balance = PAYING_CARD_BALANCE - purchase.total(),
         }
@@ -197,6 +199,42 @@ impl Season {
         }
         let receipt = theater.clerk.post(&till_path(theater.office, "/trades"), trade).await;
         expect_str(&receipt["booking"]["id"]).parse().unwrap()
+    }
+
+    async fn sell_by_link(&self, theater: &Theater, buyer: &Person) -> OrderId {
+        let mut sale = match &self.package {
+            Some((_name, id)) => json!({"packages": [{"package_id": id, "dates": self.selections()}]}),
+            None => json!({"tickets": self.selections()}),
+        };
+        sale["name"] = json!(buyer.name);
+        sale["email"] = json!(buyer.email);
+        sale["contact"] = json!({"note": "Hard of hearing"});
+        let reserved =
+            theater.clerk.post(&till_path(theater.office, "/payment-links"), json!({"sale": sale})).await;
+        assert_eq!(reserved["linked"].as_array().unwrap().len(), self.performances.len());
+        let email = theater.one_email(&buyer.email).await;
+        let mut caller = theater.guest_browser();
+        let opened = caller.get(&first_link(&email.text)).await;
+        let checkout = caller.follow(&opened).await;
+        let page = body_text(&checkout);
+        for play in &PLAYS[..self.performances.len()] {
+            assert!(email.text.contains(play.title) && page.contains(play.title), "{}", play.title);
+        }
+        assert!(!page.contains("Hard of hearing") && !page.contains("remove-line"));
+        let holds: Vec<&str> =
+            reserved["linked"].as_array().unwrap().iter().map(|part| expect_str(&part["id"])).collect();
+        let holds = holds.join(".");
+        let fields = [
+            ("email", buyer.email.as_str()),
+            ("name", buyer.name.as_str()),
+            ("method", "card_ok"),
+            ("holds", &holds),
+        ];
+        let paid = caller
+            .submit_once(&checkout, &format!("/checkout/{}", expect_str(&reserved["id"])), &fields)
+            .await;
+        let location = paid.headers["location"].to_str().unwrap();
+        location.trim_start_matches("/bookings/").parse().unwrap()
     }
 
     async fn import(&self, theater: &Theater, buyer: &Person) -> OrderId {

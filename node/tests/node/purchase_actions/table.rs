@@ -67,6 +67,8 @@ const ACTIONS: [Action; 16] = [
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Payment {
     Online,
+    /// Online, through a payment link from a till.
+    Link,
     Cash,
     /// An invoice from a till, which is still unpaid.
     Invoice,
@@ -154,10 +156,13 @@ pub(super) struct Cell {
 }
 
 /// Cells whose outcome depends on the payment method. They run even if the rotation misses them.
-const PINNED: [Cell; 4] = [
+const PINNED: [Cell; 7] = [
     Cell { kind: Kind::Series, action: Action::CancelPerformance, item: 1, payment: Payment::Cash },
     Cell { kind: Kind::Series, action: Action::RefundRemaining, item: 1, payment: Payment::Online },
     Cell { kind: Kind::Basket, action: Action::RefundItem, item: 1, payment: Payment::Invoice },
+    Cell { kind: Kind::Basket, action: Action::RefundItem, item: 1, payment: Payment::Link },
+    Cell { kind: Kind::Series, action: Action::Scan, item: 1, payment: Payment::Link },
+    Cell { kind: Kind::ChosenSet, action: Action::Erase, item: 0, payment: Payment::Link },
     Cell { kind: Kind::Basket, action: Action::Exchange, item: 1, payment: Payment::Invoice },
 ];
 
