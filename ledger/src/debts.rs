@@ -13,7 +13,7 @@ use crate::ids::{AccountId, OfficeId, OrderId};
 use crate::money::PostingAccount;
 use crate::office::door::TicketAttendance;
 use crate::office::rows::{OfficeRecord, OfficeRows, OpenBalance, UsedReturn};
-use crate::order::{GatewayRefundState, Order, PaymentStatus, Refund, RefundId, RefundStatus, TicketStatus};
+use crate::order::{GatewayRefundState, Order, PaymentStatus, Posting, Refund, RefundId, RefundStatus, TicketStatus};
 use crate::read::Reader;
 use crate::terms::PerformanceStatus;
 
@@ -252,8 +252,7 @@ impl Order {
     /// Returns the order's revenue in minor units: the amount paid or invoiced, minus refunds and chargebacks.
     #[must_use]
     pub fn net_revenue(&self) -> i64 {
-        use PostingAccount::{Bank, Exchange, Gateway, Owed, Receivable};
-        [Gateway, Bank, Owed, Exchange, Receivable].into_iter().map(|account| self.balance(account)).sum()
+        self.postings.iter().map(Posting::net_revenue).sum()
     }
 
     /// Returns whether the order has a debt or a receivable, or awaits a bank transfer.
@@ -262,6 +261,16 @@ impl Order {
         self.receivable() > 0
             || !self.debts().is_empty()
             || (self.awaits_transfer() && !self.is_basket_member())
+    }
+}
+
+impl Posting {
+    /// Returns the posting's part of its order's [revenue](Order::net_revenue).
+    #[must_use]
+    pub fn net_revenue(&self) -> i64 {
+        use PostingAccount::{Bank, Exchange, Gateway, Owed, Receivable};
+        let lines = self.lines.iter().filter(|line| [Gateway, Bank, Owed, Exchange, Receivable].contains(&line.0));
+        lines.map(|line| line.1).sum()
     }
 }
 

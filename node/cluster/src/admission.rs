@@ -180,6 +180,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::HasVenue(_)
             | ExtendedQuery::SalesReport(_)
             | ExtendedQuery::CampaignReport(_)
+            | ExtendedQuery::SeasonSales(_)
             | ExtendedQuery::OrderCampaigns(_)
             | ExtendedQuery::EventRevenue(_)
             | ExtendedQuery::BalanceAlerts(_)

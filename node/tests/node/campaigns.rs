@@ -89,7 +89,7 @@ async fn a_landing_url_reaches_the_report_and_the_exports_as_text() {
     let table = organizer.get("/organizer/analytics.csv?per=campaign").await;
     assert_shows(&table, 200, &["\r\n<b>Frühling,'=1+1,,USD,1,2,90.00\r\n"]);
     let orders = organizer.get("/organizer/orders.csv?per=order").await;
-    assert_shows(&orders, 200, &[&format!(",'=1+1,,<b>Frühling,{},,,0.00,0.00\r\n", "x".repeat(100))]);
+    assert_shows(&orders, 200, &[&format!(",'=1+1,,<b>Frühling,{},,,0.00,0.00,\r\n", "x".repeat(100))]);
     show.close().await;
 }
 

@@ -95,6 +95,7 @@ extended_queries! {
     BalanceAlerts(super::totals::IndexedBalanceAlerts),
     Packages(super::packages::PackagesQuery),
     Renewals(super::packages::RenewalsQuery),
+    SeasonSales(super::packages::IndexedSeasonSales),
     Subscriber(super::packages::IndexedSubscriber),
     SeriesBarcodes(super::packages::SeriesBarcodesQuery),
     CodePage(super::promo_codes::IndexedCodePage),

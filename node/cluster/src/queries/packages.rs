@@ -1,15 +1,17 @@
 //! Reads season ticket packages and their renewals.
 
 use marquee_ledger::packages::{Package, PackageOffer, Renewal};
-use marquee_ledger::{EventId, OrderId, PackageId, PerformanceId, RenewalId};
+use marquee_ledger::{Currency, EventId, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::has_email;
-use marquee_state::sales_index::SalesIndex;
+use marquee_state::sales_index::views::campaigns::CampaignSubject;
+use marquee_state::sales_index::{SalesIndex, View};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
 use super::indexed::{IndexQuery, Indexed, Selection};
 use crate::replica::{Failure, Replica, Snapshot};
+use crate::reports::sales::DayRange;
 
 /// Fetches packages with their current prices, whether or not they are public.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -38,6 +40,21 @@ pub type IndexedSubscriber = Indexed<SubscriberQuery>;
 /// Fetches the order, ticket index and series barcode of each ticket to which such a barcode admits.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct SeriesBarcodesQuery(Vec<OrderId>);
+
+/// Fetches each venue's [`season_sales`](SalesIndex::season_sales). Send it only from feature level 21 on.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct SeasonSalesQuery(CampaignSubject, DayRange);
+
+/// A [`SeasonSalesQuery`] for one group.
+pub type IndexedSeasonSales = Indexed<SeasonSalesQuery>;
+
+impl SeasonSalesQuery {
+    /// Selects the sales and refunds of a period.
+    #[must_use]
+    pub const fn new(subject: CampaignSubject, period: DayRange) -> Self {
+        Self(subject, period)
+    }
+}
 
 impl SeriesBarcodesQuery {
     /// Selects orders of one group.
@@ -175,5 +192,18 @@ impl ReadQuery for SeriesBarcodesQuery {
             }
         }
         Ok(barcodes)
+    }
+}
+
+impl IndexQuery for SeasonSalesQuery {
+    type Answer = Vec<(u32, Vec<(u64, Currency, i64)>)>;
+
+    fn read(self, selection: &Selection, index: &SalesIndex, _state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let Self(subject, period) = self;
+        let mut venues = Vec::new();
+        for scope in index.scopes(View::SeasonSales, &selection.venues, selection.seller)? {
+            venues.push((scope.venue, index.season_sales(scope, subject, period.from..=period.until)?));
+        }
+        Ok(venues)
     }
 }

@@ -234,6 +234,7 @@ async fn stream_orders(
     more_columns.extend(CAMPAIGN_PARAMETERS.map(Cell::text));
     more_columns.push(Cell::text("old_order_number"));
     more_columns.extend(last_columns.map(Cell::text));
+    more_columns.push(Cell::text("package"));
     let app = app.clone();
     let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
         next_rows(app.clone(), reader, per, keys.clone())
@@ -288,6 +289,7 @@ fn build_rows(
             row.push(paid(Tender::StoredValue));
             let share = || Cell::Money(basket_share(exported), exported.order.currency);
             row.push(if nth == 0 { share() } else { Cell::Empty });
+            row.push(exported.order.package_name().map_or(Cell::Empty, Cell::text));
         }
     }
     Ok(rows)

@@ -161,10 +161,10 @@ async fn analytics_page_shows_charts_and_exports_csv() {
     };
     let english = table("en").await;
     assert!(english.starts_with("\u{feff}Day,Currency,Tickets sold,"), "{english}");
-    assert!(english.ends_with(",USD,2,0,90.00,0.00,90.00\r\n"), "{english}");
+    assert!(english.ends_with(",USD,2,0,90.00,0.00,90.00,0.00,90.00\r\n"), "{english}");
     let german = table("de").await;
     assert!(german.starts_with("\u{feff}Tag;Währung;"), "{german}");
-    assert!(german.ends_with(";USD;2;0;90,00;0,00;90,00\r\n"), "{german}");
+    assert!(german.ends_with(";USD;2;0;90,00;0,00;90,00;0,00;90,00\r\n"), "{german}");
     show.close().await;
 }
 

@@ -20,6 +20,8 @@ sales-uncounted = { $count ->
 
 sales-sold = Bruttoumsatz
 sales-net = Nach Erstattungen
+sales-net-seasons = Davon Abonnements
+sales-net-singles = Davon Einzeltickets
 sales-tickets = Verkaufte Tickets
 sales-cancelled = Stornierte Tickets
 sales-views = Aufrufe des Saalplans

@@ -20,6 +20,8 @@ sales-uncounted = { $count ->
 
 sales-sold = Gross sales
 sales-net = After refunds
+sales-net-seasons = Of which season tickets
+sales-net-singles = Of which single tickets
 sales-tickets = Tickets sold
 sales-cancelled = Tickets canceled
 sales-views = Seat map views

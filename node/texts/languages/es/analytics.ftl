@@ -20,6 +20,8 @@ sales-uncounted = { $count ->
 
 sales-sold = Ventas brutas
 sales-net = Tras reembolsos
+sales-net-seasons = De ello, abonos
+sales-net-singles = De ello, entradas sueltas
 sales-tickets = Entradas vendidas
 sales-cancelled = Entradas canceladas
 sales-views = Visitas al plano

@@ -47,7 +47,7 @@ impl CsvDialect {
         format_decimal(amount, currency).replace('.', &self.point.to_string())
     }
 
-    fn format_day_row(&self, day: Day, currency: Currency, sold: &DaySales) -> String {
+    fn format_day_row(&self, day: Day, currency: Currency, sold: &DaySales, seasons: Option<i64>) -> String {
         let DaySales { tickets, cancelled, sold, refunded } = sold;
         let amount = |amount| self.format_amount(amount, currency);
         self.format_row(&[
@@ -58,6 +58,8 @@ impl CsvDialect {
             amount(*sold),
             amount(*refunded),
             amount(sold - refunded),
+            seasons.map(amount).unwrap_or_default(),
+            seasons.map(|net| amount(sold - refunded - net)).unwrap_or_default(),
         ])
     }
 }
@@ -70,7 +72,8 @@ pub(in super::super) async fn export_sales_csv(
     let organizer = OrganizerContext::authorize(page_context)?;
     let request = ReportRequest::from_query(&organizer, &query)?;
     let (analysis, gaps) = request.analyze(&organizer).await?;
-    if !gaps.is_empty() || analysis.total.uncounted > 0 {
+    let (seasons, season_gaps) = request.season_sales(&organizer).await;
+    if !gaps.is_empty() || !season_gaps.is_empty() || analysis.total.uncounted > 0 {
         return Err(Problem::new(kinds::RESULT_INCOMPLETE));
     }
     if query.per == "campaign" {
@@ -86,10 +89,15 @@ pub(in super::super) async fn export_sales_csv(
         localizer.t("sales-sold"),
         localizer.t("org-refunded"),
         localizer.t("sales-net"),
+        localizer.t("sales-net-seasons"),
+        localizer.t("sales-net-singles"),
     ];
     let mut text = spreadsheet::with_byte_order_mark(&habits.format_row(&columns));
     for (currency, sales) in &analysis.total.sales {
-        text.extend(sales.days.iter().map(|(day, sold)| habits.format_day_row(*day, *currency, sold)));
+        for (day, sold) in &sales.days {
+            let net = seasons.as_ref().map(|days| days.get(&(*currency, *day)).copied().unwrap_or(0));
+            text.push_str(&habits.format_day_row(*day, *currency, sold, net));
+        }
     }
     Ok(spreadsheet::csv_response("sales", text.into()))
 }
@@ -143,9 +151,9 @@ mod tests {
     fn csv_uses_the_separators_of_the_locale() {
         let sold = DaySales { tickets: 3, cancelled: 1, sold: 123_450, refunded: 200_000 };
         let euro = "EUR".parse().unwrap();
-        let line = |language| CsvDialect::for_language(language).format_day_row(20_833, euro, &sold);
-        assert_eq!(line(Language::English), "2027-01-15,EUR,3,1,1234.50,2000.00,-765.50\r\n");
-        assert_eq!(line(Language::German), "2027-01-15;EUR;3;1;1234,50;2000,00;-765,50\r\n");
+        let line = |language| CsvDialect::for_language(language).format_day_row(20_833, euro, &sold, Some(10_000));
+        assert_eq!(line(Language::English), "2027-01-15,EUR,3,1,1234.50,2000.00,-765.50,100.00,-865.50\r\n");
+        assert_eq!(line(Language::German), "2027-01-15;EUR;3;1;1234,50;2000,00;-765,50;100,00;-865,50\r\n");
         let cells = ["a;b".to_owned(), "\"".to_owned(), "a,b".to_owned()];
         assert_eq!(
             CsvDialect::for_language(Language::Spanish).format_row(&cells),

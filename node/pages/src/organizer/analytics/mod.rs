@@ -8,6 +8,7 @@ mod chart;
 mod csv_export;
 mod heat_map;
 mod sales_pace;
+mod season_sales;
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use axum::response::Response;
 use campaigns::CampaignTable;
 use chart::SalesChart;
 pub(super) use csv_export::export_sales_csv;
-use futures_util::future::join;
+use futures_util::future::join3;
 use heat_map::HeatMap;
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -36,6 +37,7 @@ use marquee_services::selling::reports::scope::{latest_performances, reported_se
 use marquee_state::catalog::entity::Event;
 use marquee_state::sales_index::views::campaigns::CampaignSubject;
 use sales_pace::PaceChart;
+use season_sales::SeasonSales;
 use serde::Deserialize;
 
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
@@ -95,6 +97,8 @@ struct PeriodTotals {
     sold: String,
     refunded: String,
     net: String,
+    /// The parts of `net` from season tickets and from single tickets, if the period has the former.
+    split: Option<(String, String)>,
     tickets: String,
     cancelled: String,
     /// Number of seat map views, and a summary of the resulting holds and orders.
@@ -156,10 +160,12 @@ pub(super) async fn show_sales_report(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let request = ReportRequest::from_query(&organizer, &query)?;
-    let (analyzed, (campaigns, campaign_gaps)) =
-        join(request.analyze(&organizer), request.campaign_report(&organizer)).await;
+    let (analyzed, (campaigns, campaign_gaps), (seasons, season_gaps)) =
+        join3(request.analyze(&organizer), request.campaign_report(&organizer), request.season_sales(&organizer)).await;
     let (analysis, mut gaps) = analyzed?;
     gaps.merge(campaign_gaps);
+    gaps.merge(season_gaps);
+    let seasons = seasons.unwrap_or_default();
     let currency = select_currency(&analysis, &query.currency).or(request.default_currency);
     let (pace, heat) = match &request.subject {
         ReportScope::All => (None, None),
@@ -217,7 +223,7 @@ pub(super) async fn show_sales_report(
         fault: request.fault,
         uncounted: (analysis.total.uncounted > 0)
             .then(|| localizer.count("sales-uncounted", analysis.total.uncounted)),
-        figures: currency.map(|currency| PeriodTotals::new(localizer, &analysis, currency)),
+        figures: currency.map(|currency| PeriodTotals::new(localizer, &analysis, &seasons, currency)),
         chart: currency.and_then(|currency| {
             SalesChart::new(localizer, &analysis.total.sales.get(&currency)?.days, request.span, currency)
         }),
@@ -250,13 +256,16 @@ impl ReportRequest {
     }
 
     async fn campaign_report(&self, organizer: &OrganizerContext) -> (CampaignReport, Gaps) {
-        let subject = match &self.subject {
+        let query = CampaignReportQuery::new(self.index_subject(), self.period);
+        organizer.page_context.app.selling.campaign_report(&self.selection, query).await
+    }
+
+    fn index_subject(&self) -> CampaignSubject {
+        match &self.subject {
             ReportScope::All => CampaignSubject::All,
             ReportScope::Event(event) => CampaignSubject::Event(event.id),
             ReportScope::Performance(details) => CampaignSubject::Performance(details.performance.id),
-        };
-        let query = CampaignReportQuery::new(subject, self.period);
-        organizer.page_context.app.selling.campaign_report(&self.selection, query).await
+        }
     }
 
     fn from_query(organizer: &OrganizerContext, query: &ReportQuery) -> Result<Self, Problem> {
@@ -416,7 +425,7 @@ impl ReportHeader {
 }
 
 impl PeriodTotals {
-    fn new(localizer: &Localizer, analysis: &SalesAnalysis, currency: Currency) -> Self {
+    fn new(localizer: &Localizer, analysis: &SalesAnalysis, seasons: &SeasonSales, currency: Currency) -> Self {
         let mut all = DaySales::default();
         let days = analysis.total.sales.get(&currency).into_iter().flat_map(|sales| sales.days.values());
         add_daily_sales(&mut all, days);
@@ -442,7 +451,12 @@ impl PeriodTotals {
             // The value is at most 1,000, so the cast is lossless.
             (localizer.format_permille((bought * 1_000 / holds).min(1_000) as u32), words)
         });
+        let season_days = seasons.range((currency, 0)..=(currency, Day::MAX)).map(|(_day, net)| *net);
+        let split = season_days.reduce(|sum, net| sum + net).map(|net| {
+            (localizer.format_money(net, currency), localizer.format_money(all.sold - all.refunded - net, currency))
+        });
         Self {
+            split,
             sold: localizer.format_money(all.sold, currency),
             refunded: localizer.format_money(all.refunded, currency),
             net: localizer.format_money(all.sold - all.refunded, currency),

@@ -17,7 +17,7 @@ use crate::sales_index::{Direction, KeyRange, SalesIndex, Scope, View, currency_
 /// Takes the place of the day in the sums over all days.
 const ALL_DAYS: Day = Day::MAX;
 /// The length of the subject and the day.
-const PREFIX_BYTES: usize = 21;
+pub(super) const PREFIX_BYTES: usize = 21;
 
 /// The orders that a campaign report covers.
 #[derive(Debug, Clone, Copy, Stored, Deserialize)]
@@ -53,7 +53,12 @@ pub struct CampaignKey {
 pub type CampaignRow = (CampaignKey, CampaignSales);
 
 impl CampaignSubject {
-    fn prefix(self, day: Day) -> Vec<u8> {
+    /// Returns the subjects that include a performance.
+    pub(super) const fn all_of(event: EventId, performance: PerformanceId) -> [Self; 3] {
+        [Self::All, Self::Event(event), Self::Performance(performance)]
+    }
+
+    pub(super) fn prefix(self, day: Day) -> Vec<u8> {
         let (kind, id): (u8, u128) = match self {
             Self::All => (0, 0),
             Self::Event(id) => (1, id.0),
@@ -98,11 +103,7 @@ impl SalesIndex {
 pub(super) fn add_order(entries: &mut Entries, order: &CampaignOrder, scope: Scope) {
     let [source, medium, name, ..] = order.campaign.values();
     let campaign = format!("{}{source}\0{medium}\0{name}", order.currency.code());
-    for subject in [
-        CampaignSubject::All,
-        CampaignSubject::Event(order.event),
-        CampaignSubject::Performance(order.performance),
-    ] {
+    for subject in CampaignSubject::all_of(order.event, order.performance) {
         for (day, sales) in &order.days {
             for prefix in [subject.prefix(*day), subject.prefix(ALL_DAYS)] {
                 let key = [prefix.as_slice(), campaign.as_bytes()];

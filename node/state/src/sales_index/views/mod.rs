@@ -9,6 +9,7 @@ pub mod extras;
 mod lookup;
 mod promo_codes;
 mod schedule;
+mod season_sales;
 pub(super) mod totals;
 
 pub mod names;
@@ -64,6 +65,8 @@ pub enum View {
     OpenBalances = 46,
     /// Sales by campaign.
     Campaigns = 48,
+    /// The revenue of season tickets by time.
+    SeasonSales = 49,
     /// Sums of the accounting journal.
     Books = 50,
     /// Running sums of the money that sellers are owed.
@@ -108,6 +111,7 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             disputes::add_order(&mut entries, order, sale.scope);
             extras::add_order(&mut entries, order, sale.scope);
             totals::add_order(&mut entries, order, sale);
+            season_sales::add_order(&mut entries, order, sale.scope);
             orders::add_order(&mut entries, order, counterpart, sale.scope);
             terms::post_order(&mut entries, order, counterpart, sale.scope);
             lookup::post_order(&mut entries, order);
