@@ -13,7 +13,9 @@ use crate::ids::{AccountId, OfficeId, OrderId};
 use crate::money::PostingAccount;
 use crate::office::door::TicketAttendance;
 use crate::office::rows::{OfficeRecord, OfficeRows, OpenBalance, UsedReturn};
-use crate::order::{GatewayRefundState, Order, PaymentStatus, Posting, Refund, RefundId, RefundStatus, TicketStatus};
+use crate::order::{
+    GatewayRefundState, Order, PaymentStatus, Posting, Refund, RefundId, RefundStatus, TicketStatus,
+};
 use crate::read::Reader;
 use crate::terms::PerformanceStatus;
 
@@ -269,7 +271,8 @@ impl Posting {
     #[must_use]
     pub fn net_revenue(&self) -> i64 {
         use PostingAccount::{Bank, Exchange, Gateway, Owed, Receivable};
-        let lines = self.lines.iter().filter(|line| [Gateway, Bank, Owed, Exchange, Receivable].contains(&line.0));
+        let lines =
+            self.lines.iter().filter(|line| [Gateway, Bank, Owed, Exchange, Receivable].contains(&line.0));
         lines.map(|line| line.1).sum()
     }
 }

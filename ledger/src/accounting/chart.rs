@@ -99,7 +99,7 @@ accounts! {
     CardGrants = "gift_cards_granted" since 20,
     /// The income from balances that will never be spent.
     ExpiredCards = "gift_cards_expired" since 20,
-    /// The amounts that staff added to or took from the balances of cards that were not imported.
+    /// The amounts that staff added to or took from balances, except to correct an import.
     CardCorrections = "gift_cards_corrected" since 21,
 }
 

@@ -26,7 +26,11 @@ impl LedgerEntry<'_> {
         let mut card = state.card;
         // A credit repays the shortfall before it reaches the balance.
         let amount = correction.balance - card.balance + card.shortfall;
-        if card.origin == CardOrigin::Imported {
+        // Reviving a card that was written off does not change what the other system collected.
+        let history = self.card_rows().history(&card)?;
+        if card.origin == CardOrigin::Imported
+            && history.iter().all(|entry| entry.event != CardEvent::Expired)
+        {
             self.journal_card_import(&card, amount, cause.by)?;
         } else {
             self.journal_card_charge(&card, ChargeKind::CardCorrection, -amount, cause.by)?;

@@ -247,7 +247,7 @@ named! {
         CardExpiry = "gift_card_expiry",
     }
     since 21 {
-        /// A correction of a card that was not imported. A higher balance is negative.
+        /// A correction that is not one of an imported balance. A higher balance is negative.
         CardCorrection = "gift_card_correction",
     }
 }

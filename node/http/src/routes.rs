@@ -450,7 +450,7 @@ routes! {
     POST   "/v1/venues/{id}/gift-card-imports"                    Anywhere Organizer(SettleBalances)   Usual Large Api  1 Never  NoStore Import("gift-cards.import") +OwnData => GIFT_CARD_IMPORTS;
     POST   "/v1/venues/{id}/gift-card-lookups"                    Id       Anyone                      Usual Small Api  1 Browse NoStore Off    => GIFT_CARD_LOOKUPS;
     POST   "/v1/venues/{id}/gift-card-searches"                   Anywhere Organizer(Refund)           Usual Small Api  1 Never  NoStore Change("gift-cards.search") +OwnData +DryRun needs Refund => GIFT_CARD_SEARCHES;
-    POST   "/v1/venues/{id}/gift-card-write-offs"                   Anywhere Organizer(SettleBalances)   Usual Small Api  4 Never  NoStore Change("gift-cards.write-off") +OwnData => GIFT_CARD_WRITE_OFFS;
+    POST   "/v1/venues/{id}/gift-card-write-offs"                   Anywhere Organizer(SettleBalances)   Usual Small Api  4 Never  NoStore Import("gift-cards.write-off") +OwnData => GIFT_CARD_WRITE_OFFS;
     GET    "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Off    => ORDER_IMPORTS;
     POST   "/v1/order-imports"                                    Anywhere Organizer(EditOrders)       Usual Large Api  1 Never  NoStore Import("order-imports.create") needs ServeBuyers => ORDER_IMPORTS_POST;
     POST   "/v1/order-imports/{id}/undo"                          Anywhere Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Import("order-imports.undo.create") => ORDER_IMPORT_UNDO;
@@ -643,7 +643,7 @@ routes! {
     POST   "/organizer/venues/{id}/gift-cards/new"                Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Change("gift-cards.create") +OwnData => ORGANIZER_GIFT_CARD_NEW_POST;
     GET    "/organizer/venues/{id}/gift-cards/import"             Anywhere Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_GIFT_CARD_IMPORT;
     GET    "/organizer/venues/{id}/gift-cards/write-off"            Anywhere Organizer(SettleBalances)   Usual Small Page 4 Report NoStore Off    +OwnData => ORGANIZER_GIFT_CARD_WRITE_OFF;
-    POST   "/organizer/venues/{id}/gift-cards/write-off"            Anywhere Organizer(SettleBalances)   Usual Small Page 4 Never  NoStore Change("gift-cards.write-off") +OwnData => ORGANIZER_GIFT_CARD_WRITE_OFF_POST;
+    POST   "/organizer/venues/{id}/gift-cards/write-off"            Anywhere Organizer(SettleBalances)   Usual Small Page 4 Never  NoStore Import("gift-cards.write-off") +OwnData => ORGANIZER_GIFT_CARD_WRITE_OFF_POST;
     GET    "/organizer/venues/{id}/gift-cards.csv"                  Anywhere Organizer(SettleBalances)   Usual Small Page 4 Report NoStore Export("gift-cards.export") +OwnData => ORGANIZER_GIFT_CARDS_CSV;
     GET    "/organizer/venues/{id}/gift-cards.xlsx"                 Anywhere Organizer(SettleBalances)   Usual Small Page 4 Report NoStore Export("gift-cards.export") +OwnData +Xlsx => ORGANIZER_GIFT_CARDS_XLSX;
     GET    "/organizer/order-imports"                             Anywhere Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Off    => ORGANIZER_ORDER_IMPORTS;
@@ -690,6 +690,8 @@ routes! {
     GET    "/organizer/packages/{id}/renewals"                    Id       Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Read("packages.renewals.view") => ORGANIZER_RENEWALS;
     POST   "/organizer/packages/{id}/renewals"                    Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("packages.renewals.submit") needs ServeBuyers => ORGANIZER_RENEWALS_POST;
     GET    "/organizer/packages/{id}/renewals/import"             Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SUBSCRIBER_IMPORT;
+    GET    "/organizer/packages/{id}/subscribers.csv"             Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("packages.subscribers.export") => ORGANIZER_SUBSCRIBERS_CSV;
+    GET    "/organizer/packages/{id}/subscribers.xlsx"            Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("packages.subscribers.export") +Xlsx => ORGANIZER_SUBSCRIBERS_XLSX;
     GET    "/organizer/terms"                                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_TERMS;
     POST   "/organizer/terms"                                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("organizations.terms.update") needs Prepare => ORGANIZER_TERMS_POST;
     GET    "/organizer/venues/{id}/terms"                         Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off +OwnData => ORGANIZER_VENUE_TERMS;

@@ -228,8 +228,9 @@ async fn exports_name_add_ons_and_keep_a_column_for_a_replaced_question() {
     }
     let earlier = browser.get("/organizer/orders.csv?per=order&to=2020-01-01").await;
     assert!(
-        body_text(&earlier)
-            .ends_with(&format!(",add_on_items,paid_elsewhere,{last},paid_gift_card,basket_share,package\r\n")),
+        body_text(&earlier).ends_with(&format!(
+            ",add_on_items,paid_elsewhere,{last},paid_gift_card,basket_share,package\r\n"
+        )),
         "{}",
         body_text(&earlier)
     );

@@ -59,7 +59,7 @@ fn only_value_that_somebody_paid_for_is_paid_out() {
 }
 
 #[test]
-fn a_pass_keeps_whole_visits() {
+fn an_imported_pass_keeps_whole_visits_and_is_revived_at_the_sellers_expense() {
     let mut shop = Shop::with_corrections();
     let mut terms = worth(2_400);
     terms.pass = Some(PassTerms::new(800, 1));
@@ -68,6 +68,13 @@ fn a_pass_keeps_whole_visits() {
     assert_eq!(shop.pay_out(pass, 2_400, 700), refused(CardRefusal::PartialVisit));
     shop.pay_out(pass, 2_400, 800).unwrap();
     assert_eq!(shop.card(pass).visits_left(), Some(2));
+
+    shop.staff(CardAction::Expire(pass)).unwrap();
+    shop.correct(pass, 0, 1_600).unwrap();
+    assert_eq!(
+        [Account::PaidElsewhere, Account::CardCorrections].map(|account| shop.booked(account)),
+        [2_400, 1_600]
+    );
 }
 
 #[test]

@@ -198,7 +198,12 @@ impl ReadQuery for SeriesBarcodesQuery {
 impl IndexQuery for SeasonSalesQuery {
     type Answer = Vec<(u32, Vec<(u64, Currency, i64)>)>;
 
-    fn read(self, selection: &Selection, index: &SalesIndex, _state: &Snapshot) -> Result<Self::Answer, Failure> {
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        _state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
         let Self(subject, period) = self;
         let mut venues = Vec::new();
         for scope in index.scopes(View::SeasonSales, &selection.venues, selection.seller)? {

@@ -9,7 +9,7 @@ use marquee_formats::{card_file, datetime, order_file};
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::sold_cards::render_issued_card;
-use marquee_ledger::cards::{Card, CardEntry, CardState, CardStatus, CardTerms};
+use marquee_ledger::cards::{Card, CardEntry, CardOrigin, CardState, CardStatus, CardTerms};
 use marquee_ledger::commerce::Initiator;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::{AccountId, BookingNumber, VenueId};
@@ -207,24 +207,13 @@ fn change_form(organizer: &OrganizerContext, state: &CardState, filled: &FormSta
         Some(_pass) => Field::number(name, localizer.t(visits_label)),
         None => Field::amount(name, localizer.t(money_label)),
     };
-    let payable = localizer.format_money(state.payable(), card.currency);
+    let (correction_hint, payout_hint) = hints(organizer, state);
     let methods =
         ["bank", "cash"].map(|name| FieldOption::new(name, localizer.texts().word("cards-paid-by", name)));
     let details = [
         ("extend", Field::with_kind("date", "expires_at", localizer.t("cards-new-expiry"))),
-        (
-            "correct",
-            amount("balance", "cards-new-balance", "cards-new-visits")
-                .with_hint(localizer.t("cards-correct-hint")),
-        ),
-        (
-            "pay-out",
-            amount("amount", "cards-payout-amount", "cards-payout-visits").with_hint(localizer.with(
-                "cards-payout-hint",
-                "amount",
-                &payable,
-            )),
-        ),
+        ("correct", amount("balance", "cards-new-balance", "cards-new-visits").with_hint(correction_hint)),
+        ("pay-out", amount("amount", "cards-payout-amount", "cards-payout-visits").with_hint(payout_hint)),
         ("pay-out", Field::select("method", localizer.t("cards-payout-method"), methods.into())),
     ];
     let mut fields = vec![Field::select("change", localizer.t("cards-action"), options).required()];
@@ -239,6 +228,26 @@ fn change_form(organizer: &OrganizerContext, state: &CardState, filled: &FormSta
         FieldGroup::new(localizer.t("cards-change"), fields).with_hint(localizer.t("cards-change-hint"));
     let form = FormView::new(localizer, format!("/organizer/gift-cards/{}", card.id), vec![group], filled);
     (!changes.is_empty()).then(|| form.with_hidden_field("expected_balance", card.balance.to_string()))
+}
+
+/// Returns the consequences of a correction and of a payout.
+fn hints(organizer: &OrganizerContext, state: &CardState) -> (String, String) {
+    let localizer = &organizer.localizer;
+    let card = &state.card;
+    let mut payable = localizer.format_money(state.payable(), card.currency);
+    if let Some(visits) = card.pass.and_then(|pass| state.payable().checked_div(pass.visit_value)) {
+        payable = format!("{} ({payable})", localizer.count("cards-visits", visits.unsigned_abs()));
+    }
+    let mut correction = vec![localizer.t("cards-correct-hint")];
+    let mut payout = vec![localizer.with("cards-payout-hint", "amount", &payable)];
+    if state.status == CardStatus::Expired {
+        correction.push(localizer.t("cards-correct-expired"));
+    }
+    if card.origin == CardOrigin::Imported && organizer.page_context.app.is_test_mode() {
+        correction.push(localizer.t("cards-correct-test-mode"));
+        payout.push(localizer.t("cards-payout-test-mode"));
+    }
+    (correction.join(" "), payout.join(" "))
 }
 
 fn is_offered(organizer: &OrganizerContext, state: &CardState, change: CardChange) -> bool {

@@ -274,6 +274,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PACKAGE_POST, packages::form::update)
         .route(&routes::ORGANIZER_PACKAGE_DELETION, packages::form::delete)
         .route(&routes::ORGANIZER_RENEWALS, packages::renewals::show_renewals)
+        .route(&routes::ORGANIZER_SUBSCRIBERS_CSV, packages::subscribers::export)
+        .route(&routes::ORGANIZER_SUBSCRIBERS_XLSX, packages::subscribers::export)
         .route(&routes::ORGANIZER_RENEWALS_POST, packages::renewals::submit_action)
         .route(&routes::ORGANIZER_SUBSCRIBER_IMPORT, packages::renewals::show_import)
         .route(&routes::ORGANIZER_PRICE_LISTS, price_lists::list_price_lists)

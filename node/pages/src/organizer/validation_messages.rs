@@ -12,6 +12,7 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("the name must be one line *", "season-fault-name", &[]),
     ("choose 2 to * performances (* for choose-your-own) *", "season-fault-performances", &["max", "most"]),
     ("the performances of a series must use *", "season-fault-maps", &[]),
+    ("an added performance must be *", "season-fault-added", &[]),
     ("enter 1 to * valid prices, *", "season-fault-prices", &["max"]),
     ("the minimum must be from 2 to *, *", "season-fault-minimum", &["max"]),
     ("the description can have at most * characters", "org-fault-characters", &["most"]),

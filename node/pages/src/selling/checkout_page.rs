@@ -25,6 +25,7 @@ use super::checkout_codes::CodeView;
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
 use super::checkout_lines::{DonationView, LineView, hold_lines};
 use super::checkout_repeats::RepeatedChoice;
+use super::checkout_savings::{PackageSaving, find_saving};
 use super::exchange_review::ExchangeReview;
 use super::order_summary::OrderSummary;
 use super::performance_text::{describe_performance, merge_terms};
@@ -65,6 +66,7 @@ struct CheckoutPage {
     cards: CardsView,
     lost: Vec<LostLine>,
     repeats: Vec<RepeatedChoice>,
+    saving: Option<PackageSaving>,
     other_baskets: Vec<BasketLink>,
     /// Leads to more performances that this basket can take.
     more_href: Option<String>,
@@ -212,6 +214,7 @@ async fn build_page(
         name: account.name.as_str().to_owned(),
         email: account.email.to_string(),
     });
+    let saving = find_saving(page_context, basket).await?;
     let now_ms = page_context.app.now_ms();
     let texts = page_context.texts();
     let selling = &page_context.app.selling;
@@ -264,6 +267,7 @@ async fn build_page(
         code: CodeView::new(page_context, basket, form, &feedback),
         lost: lost.map(|(_id, lost)| LostLine::new(page_context, lost)).collect(),
         repeats: RepeatedChoice::list(page_context, basket, form),
+        saving,
         other_baskets: basket_links(page_context, &basket.others),
         more_href: (selling.has_baskets() && !basket.is_standalone).then_some(program),
         summary: OrderSummary::new(texts, &order_lines, total, currency, &selling.tax_descriptions(details))

@@ -18,6 +18,7 @@ mod checkout_lines;
 pub(crate) mod checkout_page;
 mod checkout_quantities;
 mod checkout_repeats;
+mod checkout_savings;
 mod code_link;
 pub(crate) mod confirmation;
 pub(crate) mod consent;

@@ -243,7 +243,9 @@ kinds! {
     PACKAGE_INCOMPLETE = 422 "package-incomplete", "The package is incomplete",
         "Choose enough different events with the same ticket types, and buy all of the package's holds in one purchase.";
     PACKAGE_IN_USE = 409 "package-in-use", "The package has subscribers",
-        "Keep its kind and its renewal, and add no performance to a series. To stop selling it, end its sales period.";
+        "Keep its kind and its renewal. To stop selling it, end its sales period.";
+    NO_KEPT_SEATS = 409 "no-kept-seats", "No seats are kept for the subscriber",
+        "The subscription has ended, it has a ticket or reservation for the added date, or its seats are taken.";
     RENEWAL_CLOSED = 409 "renewal-closed", "The renewal is closed",
         "The seats were renewed or released, or the package has no future renewal deadline.";
     SALE_OVER = 409 "sale-over", "Ticket sales have ended", "Choose another performance.";

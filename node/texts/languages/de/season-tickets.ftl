@@ -129,3 +129,35 @@ subscriber-import-values-product = Ticketarten
 subscriber-import-field-status = Status
 subscriber-import-field-series = Abo-Reihe
 subscriber-import-field-customer-no = Kundennummer
+
+season-buyers-pay = Käufer zahlen derzeit
+season-price-change = Käufer zahlen künftig { $amount } statt { $before }. Dieselben Einzeltickets kosten { $singles }.
+season-date-added = Die Plätze der Abonnenten werden an den neuen Terminen freigehalten, sofern sie frei sind. Es wird nichts automatisch berechnet.
+season-fault-added = Zu einer Reihe mit Abonnenten können nur künftige Vorstellungen hinzukommen, die nicht abgesagt sind.
+basket-package-saving = Das Abonnement „{ $name }“ enthält Vorstellungen aus Ihrem Warenkorb. Sie würden damit { $amount } sparen.
+basket-package-view = Abonnement ansehen und die Einzeltickets entfernen, wenn Sie es wählen
+renewals-status-subscribed = Abonniert
+renewals-status-no-ticket = Ohne Ticket für einen Zusatztermin
+renewals-done-give = Die Tickets wurden ausgestellt. Abonnenten mit E-Mail-Adresse erhalten sie per E-Mail.
+renewals-done-reserve = Die Plätze sind auf den Namen des Abonnenten reserviert. Öffnen Sie die Reservierung an der Kasse, um zu kassieren oder einen Zahlungslink zu senden.
+renewals-done-release-seats = Die Plätze wurden freigegeben.
+renewals-done-release-date = Die freigehaltenen Plätze wurden freigegeben.
+subscribers-no-name = Ohne Namen
+subscribers-next-season = Nächste Spielzeit
+subscribers-seat-count = { $count ->
+    [one] { $count } Platz je Vorstellung
+   *[other] { $count } Plätze je Vorstellung
+}
+subscribers-without-ticket = { $count ->
+    [one] Dieser Termin kam zur Reihe hinzu. { $count } Abonnent hat noch kein Ticket.
+   *[other] Dieser Termin kam zur Reihe hinzu. { $count } Abonnenten haben noch kein Ticket.
+}
+subscribers-release-date = Alle freigehaltenen Plätze dieses Termins freigeben
+subscribers-release-date-words = Die Plätze gehen in den freien Verkauf, außer sie sind reserviert oder warten auf eine Verlängerung. Das lässt sich nicht rückgängig machen.
+subscribers-date-kept = Plätze freigehalten
+subscribers-date-taken = Plätze vergeben
+subscribers-date-reserved = An der Kasse reserviert
+subscribers-date-booked = Hat Tickets
+subscribers-date-released = Freigegeben
+subscribers-reserve = An der Kasse verkaufen
+subscribers-give = Kostenlos ausstellen

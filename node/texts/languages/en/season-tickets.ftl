@@ -129,3 +129,35 @@ subscriber-import-values-product = Ticket types
 subscriber-import-field-status = Status
 subscriber-import-field-series = Series
 subscriber-import-field-customer-no = Customer number
+
+season-buyers-pay = Buyers pay now
+season-price-change = buyers will pay { $amount } instead of { $before }. The same single tickets cost { $singles }.
+season-date-added = The subscribers’ seats will be kept on the added dates, if they are free. Nobody is charged automatically.
+season-fault-added = A series with subscribers can gain only upcoming performances that are not canceled.
+basket-package-saving = The season ticket “{ $name }” includes performances in your basket, and would save you { $amount }.
+basket-package-view = View the season ticket, and remove the single tickets if you choose it
+renewals-status-subscribed = Subscribed
+renewals-status-no-ticket = No ticket for an added date
+renewals-done-give = The tickets were issued. A subscriber with an e-mail address gets them by e-mail.
+renewals-done-reserve = The seats are reserved under the subscriber’s name. Open the reservation at the till to take the payment or send a payment link.
+renewals-done-release-seats = The seats were released.
+renewals-done-release-date = The kept seats were released.
+subscribers-no-name = No name
+subscribers-next-season = Next season
+subscribers-seat-count = { $count ->
+    [one] { $count } seat per performance
+   *[other] { $count } seats per performance
+}
+subscribers-without-ticket = { $count ->
+    [one] This date was added to the series. { $count } subscriber has no ticket yet.
+   *[other] This date was added to the series. { $count } subscribers have no ticket yet.
+}
+subscribers-release-date = Release all kept seats on this date
+subscribers-release-date-words = The seats go on general sale, except for those that are reserved or await a renewal. This cannot be undone.
+subscribers-date-kept = Seats kept
+subscribers-date-taken = Seats taken
+subscribers-date-reserved = Reserved at the till
+subscribers-date-booked = Has tickets
+subscribers-date-released = Released
+subscribers-reserve = Sell at the till
+subscribers-give = Give for free

@@ -129,3 +129,35 @@ subscriber-import-values-product = Tipos de entrada
 subscriber-import-field-status = Estado
 subscriber-import-field-series = Serie
 subscriber-import-field-customer-no = Número de cliente
+
+season-buyers-pay = Los compradores pagan ahora
+season-price-change = los compradores pagarán { $amount } en lugar de { $before }. Las mismas entradas sueltas cuestan { $singles }.
+season-date-added = Las butacas de los abonados se guardarán en las fechas añadidas, si están libres. No se cobra nada automáticamente.
+season-fault-added = A una serie con abonados solo se pueden añadir funciones futuras que no estén canceladas.
+basket-package-saving = El abono «{ $name }» incluye funciones de su cesta, y le ahorraría { $amount }.
+basket-package-view = Ver el abono, y quitar las entradas sueltas si lo elige
+renewals-status-subscribed = Abonado
+renewals-status-no-ticket = Sin entrada para una fecha añadida
+renewals-done-give = Se han emitido las entradas. Los abonados con correo electrónico las reciben por correo.
+renewals-done-reserve = Las butacas están reservadas a nombre del abonado. Abra la reserva en la taquilla para cobrar o enviar un enlace de pago.
+renewals-done-release-seats = Se han liberado las butacas.
+renewals-done-release-date = Se han liberado las butacas guardadas.
+subscribers-no-name = Sin nombre
+subscribers-next-season = Próxima temporada
+subscribers-seat-count = { $count ->
+    [one] { $count } butaca por función
+   *[other] { $count } butacas por función
+}
+subscribers-without-ticket = { $count ->
+    [one] Esta fecha se añadió a la serie. { $count } abonado aún no tiene entrada.
+   *[other] Esta fecha se añadió a la serie. { $count } abonados aún no tienen entrada.
+}
+subscribers-release-date = Liberar todas las butacas guardadas de esta fecha
+subscribers-release-date-words = Las butacas salen a la venta general, salvo las reservadas o pendientes de renovación. No se puede deshacer.
+subscribers-date-kept = Butacas guardadas
+subscribers-date-taken = Butacas ocupadas
+subscribers-date-reserved = Reservado en la taquilla
+subscribers-date-booked = Tiene entradas
+subscribers-date-released = Liberado
+subscribers-reserve = Vender en la taquilla
+subscribers-give = Emitir gratis

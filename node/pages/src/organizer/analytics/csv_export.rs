@@ -151,7 +151,8 @@ mod tests {
     fn csv_uses_the_separators_of_the_locale() {
         let sold = DaySales { tickets: 3, cancelled: 1, sold: 123_450, refunded: 200_000 };
         let euro = "EUR".parse().unwrap();
-        let line = |language| CsvDialect::for_language(language).format_day_row(20_833, euro, &sold, Some(10_000));
+        let line =
+            |language| CsvDialect::for_language(language).format_day_row(20_833, euro, &sold, Some(10_000));
         assert_eq!(line(Language::English), "2027-01-15,EUR,3,1,1234.50,2000.00,-765.50,100.00,-865.50\r\n");
         assert_eq!(line(Language::German), "2027-01-15;EUR;3;1;1234,50;2000,00;-765,50;100,00;-865,50\r\n");
         let cells = ["a;b".to_owned(), "\"".to_owned(), "a,b".to_owned()];

@@ -160,8 +160,12 @@ pub(super) async fn show_sales_report(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let request = ReportRequest::from_query(&organizer, &query)?;
-    let (analyzed, (campaigns, campaign_gaps), (seasons, season_gaps)) =
-        join3(request.analyze(&organizer), request.campaign_report(&organizer), request.season_sales(&organizer)).await;
+    let (analyzed, (campaigns, campaign_gaps), (seasons, season_gaps)) = join3(
+        request.analyze(&organizer),
+        request.campaign_report(&organizer),
+        request.season_sales(&organizer),
+    )
+    .await;
     let (analysis, mut gaps) = analyzed?;
     gaps.merge(campaign_gaps);
     gaps.merge(season_gaps);
@@ -425,7 +429,12 @@ impl ReportHeader {
 }
 
 impl PeriodTotals {
-    fn new(localizer: &Localizer, analysis: &SalesAnalysis, seasons: &SeasonSales, currency: Currency) -> Self {
+    fn new(
+        localizer: &Localizer,
+        analysis: &SalesAnalysis,
+        seasons: &SeasonSales,
+        currency: Currency,
+    ) -> Self {
         let mut all = DaySales::default();
         let days = analysis.total.sales.get(&currency).into_iter().flat_map(|sales| sales.days.values());
         add_daily_sales(&mut all, days);
@@ -453,7 +462,10 @@ impl PeriodTotals {
         });
         let season_days = seasons.range((currency, 0)..=(currency, Day::MAX)).map(|(_day, net)| *net);
         let split = season_days.reduce(|sum, net| sum + net).map(|net| {
-            (localizer.format_money(net, currency), localizer.format_money(all.sold - all.refunded - net, currency))
+            (
+                localizer.format_money(net, currency),
+                localizer.format_money(all.sold - all.refunded - net, currency),
+            )
         });
         Self {
             split,

@@ -30,7 +30,9 @@ impl ReportRequest {
         let catalog = replica.catalog_cache().read();
         let mut sales = SeasonSales::new();
         for (venue, changes) in groups.into_iter().flatten() {
-            let Some(zone) = catalog.venue_by_number(venue).map(|venue| catalog.time_zone(venue.id)) else { continue };
+            let Some(zone) = catalog.venue_by_number(venue).map(|venue| catalog.time_zone(venue.id)) else {
+                continue;
+            };
             for (at_ms, currency, net) in changes {
                 let day = current_day(at_ms, &zone);
                 if (self.period.from..=self.period.until).contains(&day) {

@@ -13,11 +13,12 @@ use marquee_formats::forms::series::format_local_minute;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::packages::{
-    MAX_DESCRIPTION_CHARS, MAX_NAME_CHARS, Package, PackageDefinition, PackageKind, PackagePrice,
+    MAX_DESCRIPTION_CHARS, MAX_NAME_CHARS, OfferPrice, Package, PackageDefinition, PackageKind, PackagePrice,
     RenewalTerms,
 };
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, OrganizationId, PackageId, PerformanceId, VenueId};
+use marquee_ledger::{EventId, OfficeId, OrganizationId, PackageId, PerformanceId, VenueId};
+use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_state::catalog::entity::{PriceCategory, Venue};
 
@@ -66,6 +67,8 @@ struct Schedule {
 struct PackageForm {
     organizer: OrganizerContext,
     stored: Option<Package>,
+    /// The prices that buyers pay for the stored package.
+    current_prices: Vec<OfferPrice>,
     can_delete: bool,
     venue: Arc<Venue>,
     zone: TimeZone,
@@ -168,7 +171,7 @@ impl PackageForm {
         let can_delete = stored
             .as_ref()
             .is_some_and(|offer| offer.package.subscriptions == 0 && offer.package.renewal_count == 0);
-        let stored = stored.map(|offer| offer.package);
+        let (stored, current_prices) = stored.map(|offer| (offer.package, offer.prices)).unzip();
         let seller = stored.as_ref().map_or(organizer.grant.organization, |package| package.seller);
         let others = packages::managed_packages(&context, venue.id.partition()).await?;
         let mut earlier: Vec<Package> = others.into_iter().map(|offer| offer.package).collect();
@@ -196,6 +199,7 @@ impl PackageForm {
         Ok(Self {
             organizer,
             stored,
+            current_prices: current_prices.unwrap_or_default(),
             can_delete,
             venue,
             zone,
@@ -216,8 +220,8 @@ impl PackageForm {
     async fn submit(&self, posted: &PostedForm<FormValues>) -> Result<Response, Problem> {
         let mut state = FormState::from_submission(posted);
         let definition = self.parse(&mut state);
-        if state.faulty.is_empty() {
-            let has_renewals = definition.renewal.is_some();
+        if state.faulty.is_empty() && state.confirm_warnings(self.describe_date_change(&definition)?) {
+            let keeps_seats = definition.renewal.is_some() || self.adds_date_for_subscribers(&definition);
             let id = self.stored.as_ref().map(|package| package.id);
             let saved = packages::save_package(
                 &self.organizer.page_context.context(),
@@ -227,12 +231,56 @@ impl PackageForm {
             )
             .await;
             match state.record_result(saved, first_pointer_segment)? {
-                Some(id) if has_renewals => return Ok(redirect_to(&format!("{LIST_PATH}/{id}/renewals"))),
+                Some(id) if keeps_seats => return Ok(redirect_to(&format!("{LIST_PATH}/{id}/renewals"))),
                 Some(_id) => return Ok(redirect_to(LIST_PATH)),
                 None => {}
             }
         }
         self.organizer.show_rejected_form(&state, &self.build_page(&state))
+    }
+
+    fn adds_date_for_subscribers(&self, definition: &PackageDefinition) -> bool {
+        self.stored.as_ref().is_some_and(|package| {
+            let is_new = |id| !package.definition.performances.contains(id);
+            package.is_series() && !self.can_delete && definition.performances.iter().any(is_new)
+        })
+    }
+
+    /// States the prices that a stored series would have with other dates, because they need not be the typed ones.
+    fn describe_date_change(&self, definition: &PackageDefinition) -> Result<Vec<String>, Problem> {
+        let dates = |known: &PackageDefinition| known.performances.iter().copied().collect::<BTreeSet<_>>();
+        let changed =
+            self.stored.clone().filter(|old| old.is_series() && dates(&old.definition) != dates(definition));
+        let Some(package) = changed else { return Ok(Vec::new()) };
+        let localizer = &self.organizer.localizer;
+        let replica = &self.organizer.page_context.app.replica;
+        let level = office_level(replica, OfficeId::for_venue(package.id.partition()));
+        let offer = read_ledger(replica, |ledger| {
+            ledger.changed_package_offer(level, package, definition.clone(), localizer.now_ms())
+        })?;
+        let Some(offer) = offer else { return Ok(Vec::new()) };
+        let money = |amount| localizer.format_money(amount, offer.package.currency);
+        let mut messages = Vec::new();
+        for price in &offer.prices {
+            let is_same =
+                |old: &&OfferPrice| old.category == price.category && old.ticket_type == price.ticket_type;
+            let old = self
+                .current_prices
+                .iter()
+                .find(is_same)
+                .map_or_else(|| "–".to_owned(), |old| money(old.amount));
+            let words = localizer.texts().with3(
+                "season-price-change",
+                ("amount", money(price.amount)),
+                ("before", old),
+                ("singles", money(price.singles)),
+            );
+            let category = self.categories.iter().find(|category| category.key == price.category);
+            let category = category.map_or(&price.category, |category| &category.name);
+            messages.push(format!("{category}, {}: {words}", localizer.concession_label(&price.ticket_type)));
+        }
+        messages.extend(self.adds_date_for_subscribers(definition).then(|| localizer.t("season-date-added")));
+        Ok(messages)
     }
 
     fn stored_fields(&self, package: &Package) -> FormValues {
@@ -339,6 +387,13 @@ impl PackageForm {
             grid: Some(self.price_grid()),
             ..Field::with_kind("prices", "prices", localizer.t("season-price-per-seat"))
         };
+        let current =
+            self.stored.as_ref().filter(|_package| !self.current_prices.is_empty()).map(|package| {
+                let range = localizer
+                    .texts()
+                    .price_range(self.current_prices.iter().map(|price| price.amount), package.currency);
+                format!("{}: {range}", localizer.t("season-buyers-pay"))
+            });
         let sale = vec![
             time_field("on_sale_from", localizer.t("org-on-sale-from"))
                 .with_hint(localizer.t("season-on-sale-from-hint")),
@@ -366,7 +421,8 @@ impl PackageForm {
             FieldGroup::new(
                 localizer.t("org-prices"),
                 vec![prices.with_hint(localizer.t("season-prices-hint"))],
-            ),
+            )
+            .with_hint(current.unwrap_or_default()),
             FieldGroup::new(localizer.t("season-sales-period"), sale)
                 .with_hint(time_zone_hint(localizer, &self.zone)),
             FieldGroup::new(localizer.t("renewals-title"), renewal)
@@ -400,7 +456,10 @@ impl PackageForm {
             let start =
                 self.organizer.localizer.format_time(date.performance.schedule.starts_at_ms, &self.zone).text;
             let label = if has_several_halls { format!("{start} · {}", date.hall.name) } else { start };
-            let option = FieldOption::new(date.performance.id.to_string(), label);
+            let mut option = FieldOption::new(date.performance.id.to_string(), label);
+            if date.performance.status == PerformanceStatus::Cancelled {
+                option.label = format!("{} · {}", option.label, self.organizer.localizer.t("cancelled"));
+            }
             match fields.iter_mut().find(|field| field.name == name) {
                 Some(field) => field.options.push(option),
                 None => fields.push(Field {

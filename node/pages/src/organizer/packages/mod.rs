@@ -2,6 +2,7 @@
 
 pub(super) mod form;
 pub(super) mod renewals;
+pub(super) mod subscribers;
 
 use std::sync::Arc;
 
@@ -39,7 +40,6 @@ struct PackageRow {
     saving: Option<String>,
     sale_notice: Option<String>,
     sold: String,
-    has_renewals: bool,
 }
 
 pub(super) async fn list_packages(page_context: PageContext) -> Result<Response, Problem> {
@@ -92,10 +92,9 @@ fn package_row(organizer: &OrganizerContext, venue: &Venue, offer: &PackageOffer
         id: offer.package.id,
         name: definition.name.clone(),
         summary: summary.join(" · "),
-        prices: texts.price_range(definition.prices.iter().map(|price| price.amount), offer.package.currency),
+        prices: texts.price_range(offer.prices.iter().map(|price| price.amount), offer.package.currency),
         saving: describe_saving(texts, offer),
         sale_notice: sale_notice(&organizer.page_context, offer),
         sold: texts.number(offer.package.subscriptions.into()),
-        has_renewals: definition.renewal.is_some(),
     }
 }

@@ -1,65 +1,63 @@
-//! `/organizer/packages/{id}/renewals`: the subscribers of a series, with their invitations and kept seats.
+//! `/organizer/packages/{id}/renewals`: a package's subscribers, with their renewals and the seats that are kept for them.
+
+use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
 use marquee_formats::order_file::{ROWS_MAX, subscribers};
 use marquee_http::Problem;
-use marquee_http::api::display_text::format_seat;
 use marquee_http::extract::Id;
-use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::packages::{Renewal, RenewalStatus};
-use marquee_ledger::{OrderId, PackageId, RenewalId};
-use marquee_search::fold::fold;
-use marquee_services::selling::hall::HallMap;
+use marquee_ledger::packages::AddedDateStatus;
+use marquee_ledger::{OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_services::selling::{packages, renewal_notices};
 use marquee_state::organizations::{Permission, Resource};
 
+use super::subscribers::{Subscriber, SubscriberList};
 use super::{LIST_PATH, sample_performance};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::form::FormValues;
 use crate::organizer::order_import::SheetImportPage;
 use crate::organizer::view_models::Breadcrumb;
-use crate::selling::packages::renewal::{renewal_path, status_name};
+use crate::selling::packages::renewal::renewal_path;
 use crate::web::formatting::url_encode;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 const PAGE_SIZE: usize = 100;
-const FILTERS: [&str; 4] = ["open", "renewed", "released", "conflict"];
+const FILTERS: [&str; 6] = ["subscribed", "open", "renewed", "released", "no-ticket", "conflict"];
 
 #[derive(Template)]
 #[template(path = "packages/renewals.html")]
-struct RenewalsPage {
+struct SubscribersPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
     path: String,
     request: String,
-    /// The deadline, and the progress of the e-mails.
-    lead: String,
+    /// The renewal deadline and the progress of its e-mails, if the package has one.
+    lead: Option<String>,
     /// The result of the form that redirected here.
     done: Option<String>,
+    gaps: Gaps,
     can_edit: bool,
     is_open: bool,
     can_email: bool,
-    invites: bool,
     /// The name and number of matches of each filter.
     counts: Vec<(&'static str, usize)>,
+    /// The added dates, with the number of subscribers who have no ticket.
+    added_dates: Vec<(PerformanceId, usize)>,
     search: String,
-    is_filtered: bool,
-    rows: Vec<RenewalRow>,
-    next: Option<String>,
+    /// Repeats the filters in links. Empty without any.
+    query: String,
+    /// One page of the matches.
+    list: SubscriberList,
+    next: Option<usize>,
 }
 
-struct RenewalRow {
-    id: RenewalId,
-    name: String,
-    email: String,
-    seats: Vec<String>,
+struct AddedDateRow {
+    id: PerformanceId,
     status: &'static str,
-    is_invited: bool,
-    conflicts: Vec<String>,
     order: Option<OrderId>,
-    link: String,
 }
 
 pub(crate) async fn show_renewals(
@@ -69,62 +67,61 @@ pub(crate) async fn show_renewals(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let context = organizer.page_context.context();
-    let mut renewals = packages::list_renewals(&context, id).await?;
-    let offer = packages::managed_package(&context, id).await?;
+    let mut list = SubscriberList::load(&organizer, id).await?;
     let is_public = packages::public_package(context.node(), id).await.is_ok();
-    let Some((terms, date)) = offer.package.definition.renewal.zip(sample_performance(&organizer, &offer))
-    else {
-        return Ok(redirect_to(LIST_PATH));
-    };
-    let localizer = &organizer.localizer;
-    let hall = context.selling().seat_map(&date.performance)?;
-    let counts = FILTERS
-        .map(|filter| (filter, renewals.iter().filter(|renewal| matches_filter(renewal, filter)).count()));
+    let Some(date) = sample_performance(&organizer, &list.offer) else { return Ok(redirect_to(LIST_PATH)) };
+    let terms = list.offer.package.definition.renewal;
+    let mut counts: Vec<_> = FILTERS
+        .map(|filter| (filter, list.subscribers.iter().filter(|row| row.matches(filter)).count()))
+        .into();
+    counts.retain(|(filter, count)| *count > 0 || (terms.is_some() && *filter != "no-ticket"));
+    let mut added_dates = BTreeMap::<PerformanceId, usize>::new();
+    for date in list.subscribers.iter().flat_map(Subscriber::dates_without_ticket) {
+        *added_dates.entry(date).or_default() += 1;
+    }
     let query = FormValues::from_query(&uri);
     let [search, filter] = ["q", "status"].map(|name| query.get(name));
     let skipped: usize = query.get("skip").parse().unwrap_or(0);
-    let person = |renewal: &Renewal| fold(&format!("{} {}", renewal.buyer.name, renewal.buyer.email));
-    let wanted = fold(&search);
-    renewals.retain(|renewal| matches_filter(renewal, &filter) && person(renewal).contains(&wanted));
-    renewals.sort_by_cached_key(person);
-    let end = skipped.saturating_add(PAGE_SIZE);
-    let is_open = offer.package.accepts_renewals(context.now_ms());
+    list.filter(&query);
+    let next = Some(skipped.saturating_add(PAGE_SIZE)).filter(|end| *end < list.subscribers.len());
+    list.subscribers = list.subscribers.into_iter().skip(skipped).take(PAGE_SIZE).collect();
+    let gaps = list.update_contacts(&organizer).await;
+    let localizer = &organizer.localizer;
+    let package = &list.offer.package;
+    let is_open = package.accepts_renewals(context.now_ms());
     let has_mail = context.replica().context().queues_email();
     let stages = [
         (!is_open, "ended"),
-        (offer.package.is_preparing(), "preparing"),
         (!is_public, "unpublished"),
         (!has_mail, "no-mail"),
-        (offer.package.invites, "invited"),
+        (package.invites, "invited"),
     ];
     let stage = stages.into_iter().find_map(|(applies, stage)| applies.then_some(stage)).unwrap_or("ready");
-    let deadline = localizer.format_time(terms.until_ms, &date.zone).text;
-    organizer.page_context.render(&RenewalsPage {
+    organizer.page_context.render(&SubscribersPage {
         frame: organizer.page_context.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::new(format!("{LIST_PATH}/{id}"), &offer.package.definition.name)],
-        path: format!("{LIST_PATH}/{id}/renewals"),
+        trail: vec![Breadcrumb::new(format!("{LIST_PATH}/{id}"), &package.definition.name)],
+        path: format!("{LIST_PATH}/{id}"),
         request: random_token(),
-        lead: format!(
-            "{}: {deadline}. {}",
-            localizer.t("renewals-deadline"),
-            localizer.texts().word("renewals-stage", stage)
-        ),
+        lead: terms.map(|terms| {
+            let deadline = localizer.format_time(terms.until_ms, &date.zone).text;
+            let stage = localizer.texts().word("renewals-stage", stage);
+            format!("{}: {deadline}. {stage}", localizer.t("renewals-deadline"))
+        }),
         done: localizer.texts().try_translate(&format!("renewals-done-{}", query.get("done"))),
+        gaps,
         can_edit: organizer.is_allowed(Permission::EditOrders, Resource::Performance(date.performance.id)),
         is_open,
         can_email: is_open && is_public && has_mail,
-        invites: offer.package.invites,
-        counts: counts.into(),
-        is_filtered: !search.is_empty() || !filter.is_empty(),
-        rows: renewals
-            .iter()
-            .skip(skipped)
-            .take(PAGE_SIZE)
-            .map(|renewal| renewal_row(&organizer, &hall, renewal))
-            .collect(),
-        next: (end < renewals.len())
-            .then(|| format!("?q={}&status={}&skip={end}", url_encode(&search), url_encode(&filter))),
+        counts,
+        added_dates: added_dates.into_iter().collect(),
+        query: if search.is_empty() && filter.is_empty() {
+            String::new()
+        } else {
+            format!("q={}&status={}", url_encode(&search), url_encode(&filter))
+        },
         search,
+        list,
+        next,
     })
 }
 
@@ -138,7 +135,19 @@ pub(crate) async fn submit_action(
     let action = posted.form.get("step");
     let renewal =
         posted.form.get("renewal").parse::<RenewalId>().map_err(|_invalid| Problem::not_found("renewal"));
+    let subscription =
+        posted.form.get("subscription").parse::<OrderId>().map_err(|_invalid| Problem::not_found("order"));
+    let date = posted
+        .form
+        .get("date")
+        .parse::<PerformanceId>()
+        .map_err(|_invalid| Problem::not_found("performance"));
     match action.as_str() {
+        "give" | "reserve" => {
+            packages::take_added_date(&context, key, id, subscription?, date?, action == "give").await?
+        }
+        "release-seats" => packages::release_added_date(&context, id, Some(subscription?), date?).await?,
+        "release-date" => packages::release_added_date(&context, id, None, date?).await?,
         "invite" => packages::invite_subscribers(&context, id).await?,
         "resend" => renewal_notices::resend_invitation(&context, key, id, renewal?).await?,
         "release" => packages::release_renewal(&context, id, renewal?, None).await?,
@@ -151,9 +160,11 @@ pub(crate) async fn submit_action(
             // A repeated submission finds the deadline passed, and changes nothing.
             packages::save_package(&context, None, Some(id), definition).await?;
         }
-        _other => return Err(Problem::invalid("/step", "must be invite, resend, release, erase or end")),
+        _other => return Err(Problem::invalid("/step", "must be the value of one of the page's buttons")),
     }
-    Ok(redirect_to(&format!("{LIST_PATH}/{id}/renewals?done={action}")))
+    let filter =
+        if posted.form.get("date").is_empty() || action == "release-date" { "" } else { "&status=no-ticket" };
+    Ok(redirect_to(&format!("{LIST_PATH}/{id}/renewals?done={action}{filter}")))
 }
 
 pub(crate) async fn show_import(
@@ -165,43 +176,23 @@ pub(crate) async fn show_import(
     let api = format!("/v1/packages/{id}/subscriber-imports");
     let mut page =
         SheetImportPage::new(&organizer, "subscriber-import", api, subscribers::FIELD_NAMES, ROWS_MAX);
-    page.trail
-        .push(Breadcrumb::new(format!("{LIST_PATH}/{id}/renewals"), organizer.localizer.t("renewals-title")));
+    page.trail.push(Breadcrumb::new(
+        format!("{LIST_PATH}/{id}/renewals"),
+        organizer.localizer.t("season-subscribers"),
+    ));
     organizer.page_context.render(&page)
 }
 
-fn matches_filter(renewal: &Renewal, filter: &str) -> bool {
-    match filter {
-        "" => true,
-        "conflict" => renewal.status == RenewalStatus::Open && renewal.has_conflicts(),
-        status => status_name(renewal) == status,
-    }
-}
-
-fn renewal_row(organizer: &OrganizerContext, hall: &HallMap, renewal: &Renewal) -> RenewalRow {
-    let texts = organizer.localizer.texts();
-    let taken = renewal.conflicts.iter().filter_map(|(id, seat)| {
-        let date = organizer.page_context.app.selling.performance_details_or_draft(*id)?;
-        let when = organizer.localizer.format_time(date.performance.schedule.starts_at_ms, &date.zone).text;
-        Some(texts.with2(
-            "renewals-seat-taken",
-            "seat",
-            format_seat(texts, hall, SeatOrArea::Seat(*seat)),
-            "when",
-            when,
-        ))
+fn added_date_rows(row: &Subscriber) -> Vec<AddedDateRow> {
+    let dates = row.added_dates.iter().map(|(id, status)| {
+        let (status, order) = match status {
+            AddedDateStatus::Kept(taken) if taken.len() == row.seats.len() => ("taken", None),
+            AddedDateStatus::Kept(_) => ("kept", None),
+            AddedDateStatus::Reserved => ("reserved", None),
+            AddedDateStatus::Booked(order) => ("booked", Some(*order)),
+            _released => ("released", None),
+        };
+        AddedDateRow { id: *id, status, order }
     });
-    let missing = (renewal.missing_seats > 0)
-        .then(|| texts.with("renewals-seats-missing", "number", renewal.missing_seats));
-    RenewalRow {
-        id: renewal.id,
-        name: renewal.buyer.name.clone(),
-        email: renewal.buyer.email.clone(),
-        seats: renewal.seats.iter().map(|(seat, _ticket_type)| format_seat(texts, hall, *seat)).collect(),
-        status: status_name(renewal),
-        is_invited: renewal.notices > 0,
-        conflicts: taken.chain(missing).collect(),
-        order: if let RenewalStatus::Renewed(order) = renewal.status { Some(order) } else { None },
-        link: renewal_path(renewal),
-    }
+    dates.collect()
 }

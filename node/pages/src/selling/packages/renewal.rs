@@ -73,9 +73,13 @@ pub(crate) struct RenewalOffer {
 
 /// Returns the name of a renewal's status in forms and text keys.
 pub(crate) fn status_name(renewal: &Renewal) -> &'static str {
-    if renewal.status == RenewalStatus::Open {
+    name_of_status(renewal.status)
+}
+
+pub(crate) fn name_of_status(status: RenewalStatus) -> &'static str {
+    if status == RenewalStatus::Open {
         "open"
-    } else if renewal.status == RenewalStatus::Released {
+    } else if status == RenewalStatus::Released {
         "released"
     } else {
         "renewed"

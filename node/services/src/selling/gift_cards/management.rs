@@ -142,17 +142,28 @@ impl VenueCards {
         let remaining = ids.len().saturating_sub(WRITE_OFFS_MAX);
         ids.truncate(WRITE_OFFS_MAX);
         let mut written_off = Vec::new();
+        let result = self.write_off(context, &ids, &reason, &mut written_off).await;
+        // The batches before a failure stay written off.
+        self.note_sums("expired cards written off", &written_off);
+        result.map(|()| (written_off.len(), remaining))
+    }
+
+    async fn write_off(
+        self,
+        context: &RequestContext,
+        ids: &[CardId],
+        reason: &str,
+        written_off: &mut Vec<Money>,
+    ) -> Result<(), Problem> {
         for batch in ids.chunks(MAX_CARDS_PER_WRITE_OFF) {
-            let outcome = self
-                .submit(context, None, CardAction::WriteOffExpired(batch.to_vec()), reason.clone())
-                .await?;
+            let action = CardAction::WriteOffExpired(batch.to_vec());
+            let outcome = self.submit(context, None, action, reason.to_owned()).await?;
             let ExtendedOutcome::CardsWrittenOff(balances) = outcome else {
                 return Err(Problem::unexpected(&outcome));
             };
             written_off.extend(balances);
         }
-        self.note_sums("expired cards written off", &written_off);
-        Ok((written_off.len(), remaining))
+        Ok(())
     }
 
     async fn read_list(

@@ -3,6 +3,7 @@
 mod holds;
 mod personal_data;
 mod renewals;
+mod subscribers;
 
 use std::time::Duration;
 
@@ -26,6 +27,7 @@ pub use renewals::{
     advance_renewals, erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal,
     release_renewal, renewal_page,
 };
+pub use subscribers::{list_subscriptions, release_added_date, take_added_date};
 
 use super::SalesService;
 use super::baskets::basket_problem;
@@ -255,11 +257,12 @@ impl From<PackageRefusal> for Problem {
             PackageRefusal::Incomplete => Self::new(kinds::PACKAGE_INCOMPLETE),
             PackageRefusal::InUse => Self::new(kinds::PACKAGE_IN_USE),
             PackageRefusal::RenewalClosed => Self::new(kinds::RENEWAL_CLOSED),
+            PackageRefusal::NoKeptSeats => Self::new(kinds::NO_KEPT_SEATS),
             PackageRefusal::InvalidName => invalid("/name"),
             PackageRefusal::InvalidDescription => invalid("/description"),
-            PackageRefusal::InvalidPerformances | PackageRefusal::SeatMapsDiffer => {
-                invalid("/performance_ids")
-            }
+            PackageRefusal::InvalidPerformances
+            | PackageRefusal::SeatMapsDiffer
+            | PackageRefusal::DateNotUpcoming => invalid("/performance_ids"),
             PackageRefusal::InvalidPrices => invalid("/prices"),
             PackageRefusal::InvalidMinimum => invalid("/min_events"),
             PackageRefusal::InvalidSalesPeriod => invalid("/on_sale_until"),

@@ -1,0 +1,69 @@
+//! Listing subscriptions, and their seats on the dates that a series gained.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::packages::{ActiveSubscription, AddedDateRequest, PackageAction, RENEWALS_PER_STEP};
+use marquee_ledger::{OrderId, PackageId, PerformanceId, RequestKey};
+use marquee_state::organizations::{Capability, Permission};
+
+use super::{authorize_package, submit};
+use crate::office::read_ledger;
+use crate::selling::use_cases::random_secret;
+use crate::{Problem, RequestContext};
+
+/// Returns all active subscriptions of a package to its seller's staff. Runs on the venue's leader.
+///
+/// # Errors
+/// If the caller is not authorized.
+#[compile_once]
+pub async fn list_subscriptions(
+    context: &RequestContext,
+    id: PackageId,
+) -> Result<Vec<ActiveSubscription>, Problem> {
+    let package = authorize_package(context, Permission::ViewOrders, id).await?.package;
+    let ids = read_ledger(context.replica(), |ledger| ledger.subscription_ids(&package))?;
+    let mut subscriptions = Vec::new();
+    for batch in ids.chunks(RENEWALS_PER_STEP) {
+        subscriptions.extend(read_ledger(context.replica(), |ledger| {
+            ledger.subscriptions(&package, batch, context.now_ms())
+        })?);
+        tokio::task::yield_now().await;
+    }
+    Ok(subscriptions)
+}
+
+/// Gives a subscriber their seats on an added date for free, or reserves them for sale at a till.
+///
+/// # Errors
+/// If the caller is not authorized, the seller is not active, or no seats are kept.
+#[compile_once]
+pub async fn take_added_date(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: PackageId,
+    subscription: OrderId,
+    performance: PerformanceId,
+    is_free: bool,
+) -> Result<(), Problem> {
+    let seller = authorize_package(context, Permission::EditOrders, id).await?.package.seller;
+    context.require_capability(Capability::Operate, seller)?;
+    let mut request = AddedDateRequest::new(subscription, performance, random_secret());
+    request.comp_by = is_free.then_some(context.account()?.account);
+    submit(context.replica(), key, id, PackageAction::TakeAddedDate(request)).await.map(drop)
+}
+
+/// Puts the seats that one subscription or all of them have on an added date on sale.
+///
+/// # Errors
+/// If the caller is not authorized, or the subscriber has a ticket.
+#[compile_once]
+pub async fn release_added_date(
+    context: &RequestContext,
+    id: PackageId,
+    subscription: Option<OrderId>,
+    performance: PerformanceId,
+) -> Result<(), Problem> {
+    authorize_package(context, Permission::EditOrders, id).await?;
+    submit(context.replica(), None, id, PackageAction::ReleaseAddedDate { performance, subscription })
+        .await
+        .map(drop)
+}
