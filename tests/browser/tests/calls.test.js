@@ -15,7 +15,7 @@ import { chooseCard } from "../src/paying.js";
 const PASSWORD = "eleven green curtains";
 const ONE_SEAT = { best_available: { quantity: 1 } };
 
-let node, browser, organizer, friday, saturday, trades, till, desk, people;
+let node, browser, stage, organizer, friday, saturday, trades, till, desk, people;
 
 const top = () => till.locator("dialog[open]").last();
 /** @param {Page | Locator} within @param {string} name */
@@ -25,7 +25,7 @@ const shows = (within, text) => within.getByText(text).filter({ visible: true })
 
 before(async () => {
   const house = await openHouse();
-  ({ node, browser } = house);
+  ({ node, browser, stage } = house);
   organizer = await signedIn(node, "organizer");
   const event = await organizer("POST", "/v1/events", { kind: "theatre", title: "Our Town" });
   const offer = (/** @type {string} */ start) => organizer("POST", "/v1/performances", {
@@ -59,10 +59,33 @@ after(closeHouse);
 
 /** Opens the first booking that the till finds. @param {string} text */
 async function findAtTill(text) {
+  await searchAtTill(text);
+  await top().getByTestId("found").locator("button:focus").click();
+}
+
+/** Searches at the till, and leaves the results open. @param {string} text */
+async function searchAtTill(text) {
   await press(till, "Find booking");
   await top().locator("[name=q]").fill(text);
   await till.keyboard.press("Enter");
-  await top().getByTestId("found").locator("button:focus").click();
+}
+
+/** Waits for an e-mail, and returns its text. @param {string} recipient @param {RegExp} subject */
+function emailTo(recipient, subject) {
+  return eventually(`${subject} for ${recipient}`, async () => {
+    const messages = await (await fetch(`${node.mail}/messages`)).json();
+    return messages.find((message) => message.to.includes(recipient) && subject.test(message.subject))?.text;
+  });
+}
+
+/** Pays the link that was sent to a caller, and returns their page. @param {string} recipient @param {string} title */
+async function payLink(recipient, title) {
+  const { page: caller } = await newPerson(browser, node.url);
+  await caller.goto((await emailTo(recipient, new RegExp(`^Pay for your tickets: ${title}`))).match(/http\S+\/checkout\/\S+/)[0]);
+  await chooseCard(caller);
+  await caller.getByTestId("pay").click();
+  await caller.getByTestId("qr").first().waitFor();
+  return caller;
 }
 
 /** @param {string} text */
@@ -190,28 +213,136 @@ test("a payment on the wrong invoice is taken back, and the till collects that i
 
 test("a phone order is found as a reservation, and as a booking once its link is paid", async () => {
   await till.keyboard.press("1");
-  await press(till, "Reserve");
+  await press(till, "Payment link");
   for (const [name, value] of Object.entries({ name: "Eve Ebert", phone: "312 555 0188", email: "eve@example.org" })) {
     await top().locator(`[name=${name}]`).fill(value);
   }
-  await press(top(), "Reserve");
+  await press(top(), "Send payment link");
   await shows(till, "payment link sent to eve@example.org");
   await findAtDesk("3125550188");
   await shows(desk.getByTestId("found-reservations"), "Eve Ebert");
 
-  const link = await eventually("the payment link", async () => {
-    const messages = await (await fetch(`${node.mail}/messages`)).json();
-    return messages.find(({ to }) => to.includes("eve@example.org"))?.text.match(/http\S+\/checkout\/\S+/)?.[0];
-  });
-  const { page: caller } = await newPerson(browser, node.url);
-  await caller.goto(link);
-  await caller.getByLabel("E-mail", { exact: true }).fill("eve@example.org");
-  await caller.getByLabel("Name").fill("Eve Ebert");
-  await chooseCard(caller);
-  await caller.getByTestId("pay").click();
-  await caller.getByTestId("qr").waitFor();
-
+  await payLink("eve@example.org", "Our Town");
   await findAtDesk("Ebert");
   await shows(desk.getByTestId("found-orders"), "Eve Ebert");
   assert.equal(await desk.getByTestId("found-reservations").count(), 0);
+});
+
+test("a theater's clerk answers five calls from the search box", async (t) => {
+  const schedule = async (/** @type {string} */ title, /** @type {string} */ day) => {
+    const event = await organizer("POST", "/v1/events", { kind: "theatre", title });
+    const prices = ["front", "rear"].map((category) => ({ category, amount: 3000 }));
+    return organizer("POST", "/v1/performances", { event_id: event.id, hall_id: stage.hall, starts_at: `${day}T19:30`, currency: "USD", prices });
+  };
+  const offer = (/** @type {string} */ name, /** @type {{id: string}[]} */ dates, /** @type {object} */ terms = {}) => organizer("POST", "/v1/packages", {
+    name, performance_ids: dates.map(({ id }) => id), prices: ["front", "rear"].map((category) => ({ category, concession: "adult", amount: 2500 * dates.length })), ...terms,
+  });
+  const season = [await schedule("Proof", "2099-02-06"), await schedule("Doubt", "2099-02-13"), await schedule("Wit", "2099-02-20")];
+  await schedule("Cabaret", "2099-02-27");
+  const series = await offer("Fridays", season);
+  const nextSeason = [await schedule("Hamlet", "2099-09-04"), await schedule("Medea", "2099-09-11")];
+  await offer("Next Fridays", nextSeason, { renewal: { previous_package_id: series.id, until: "2099-06-01T00:00:00Z" } });
+  const { seats } = await organizer("GET", `/v1/performances/${season[0].id}/seats`);
+  const subscribe = async (/** @type {object} */ customer, /** @type {{id: string}} */ seat) => {
+    const dates = [{ performance_id: season[0].id, selection: { seats: [seat.id] } }];
+    await organizer("POST", trades, { basket: { sale: { packages: [{ package_id: series.id, dates }], ...customer } }, tender: "cash" });
+  };
+  await subscribe({ name: "John Smith", email: "john@example.org", contact: { phone: "(312) 555-0111", note: "Needs an aisle seat" } }, seats.at(-1));
+  await subscribe({ name: "Mabel Okoro", contact: { phone: "312-555-0122" } }, seats.at(-2));
+  await subscribe({ name: "Priya Nair", email: "priya@example.org" }, seats.at(-3));
+  await till.reload();
+  const sellForCash = async (/** @type {string} */ confirm) => {
+    await press(till, "Cash");
+    await press(top(), confirm);
+    await top().waitFor({ state: "detached" });
+  };
+
+  await t.test("a misheard name", async () => {
+    await searchAtTill("Jon Smyth");
+    await shows(top().getByTestId("similar"), "John Smith");
+    assert.deepEqual(await violations(till), []);
+    await press(top().getByTestId("similar"), "Show");
+    await shows(top(), "Needs an aisle seat");
+    await press(top(), "Close");
+    await press(top(), "Close");
+  });
+
+  await t.test("a subscriber without e-mail", async () => {
+    await searchAtTill("+1 312 555 0122");
+    await shows(top().getByTestId("subscribers"), "Mabel Okoro");
+    await press(top(), "Send payment link");
+    await press(top(), "Send payment link");
+    await shows(top(), "has no e-mail address");
+    await press(top(), "Close");
+    await searchAtTill("Okoro");
+    await press(top(), "Renew");
+    await shows(till.getByTestId("total"), "$50.00");
+    await sellForCash("Sell");
+    await searchAtTill("3125550122");
+    await shows(top(), "Mabel Okoro · Next Fridays");
+    assert.equal(await top().getByTestId("subscribers").count(), 0);
+    await press(top(), "Close");
+  });
+
+  await t.test("a swap for another play", async () => {
+    await findAtTill("Smith Doubt");
+    await shows(top().getByTestId("opened-item"), "Doubt");
+    await press(top(), "Refund or exchange this date");
+    await till.keyboard.type("dcabaret\n", { delay: 60 });
+    await till.locator("[data-testid=live][data-state=live]").waitFor();
+    await press(till, "2");
+    await shows(till.getByTestId("basket"), "not an exchange");
+    await press(till, "Cash");
+    await shows(top(), "not an exchange");
+    assert.equal(await top().locator("[name=email]").inputValue(), "john@example.org");
+    await press(top(), "Cancel");
+    await press(till, "1");
+    await sellForCash("Confirm");
+    await emailTo("john@example.org", /^Your tickets were exchanged: Cabaret/);
+  });
+
+  await t.test("a move to better seats, and its renewal", async () => {
+    await findAtTill("priya nair");
+    await press(top(), "Move seats");
+    for (const key of ["ArrowRight", "Enter"]) await top().getByRole("application").press(key);
+    const [, seat] = (await top().getByRole("status").innerText()).match(/^New seats: (Stalls.+)/);
+    assert.deepEqual(await violations(till), []);
+    await press(top(), "Move seats");
+    await shows(till, `Priya Nair: moved to ${seat}`);
+    await searchAtTill("priya nair");
+    await press(top(), "Renew");
+    await shows(till.getByTestId("basket"), seat);
+    await press(till, "Payment link");
+    await press(top(), "Send payment link");
+    await shows(till, "payment link sent to priya@example.org");
+    await emailTo("priya@example.org", /Next Fridays/);
+  });
+
+  await t.test("a series sold by phone", async () => {
+    await press(till, "Add");
+    await press(top(), "Fridays");
+    await till.getByTestId("free").waitFor();
+    await press(till, "2");
+    await press(till, "Cash");
+    await press(top(), "Sell");
+    assert.equal(await top().locator("[name=name]:invalid:focus").count(), 1);
+    await press(top(), "Cancel");
+    await press(till, "Payment link");
+    await top().getByLabel("Name").fill("Ebert");
+    await top().getByTestId("customers").getByRole("button", { name: "eve@example.org" }).click();
+    await top().getByLabel("Staff note").fill("Prefers matinees");
+    assert.deepEqual(await violations(till), []);
+    await press(top(), "Send payment link");
+    await shows(till, "payment link sent to eve@example.org");
+    await searchAtTill("Ebert");
+    await shows(top(), /^Fridays · .*Proof.*Wit.*6 tickets/);
+    assert.equal(await top().getByRole("button", { name: "Collect" }).count(), 1);
+    await press(top(), "Close");
+
+    const caller = await payLink("eve@example.org", "Fridays");
+    assert.doesNotMatch(await caller.content(), /matinees|555 0188/);
+    await findAtTill("Ebert Wit");
+    await shows(top(), "Season ticket · 3 dates");
+    await shows(top(), "Prefers matinees");
+  });
 });
