@@ -10,6 +10,7 @@ mod devices;
 mod doors;
 mod emails;
 mod exchanges;
+mod find_anyone;
 mod invoices;
 mod offline;
 mod old_barcodes;

@@ -2,6 +2,9 @@
 
 use std::fs;
 
+use marquee_cluster::queries::indexed::Selection;
+use marquee_cluster::queries::lookup::LookupQuery;
+use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_ledger::{OfficeId, OrganizationId};
 use marquee_node::cluster::public_cache::offline_copy;
 use marquee_node::http::App;
@@ -88,7 +91,14 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     let (office, venue) = (on_sale.performance.office(), on_sale.venue.partition());
     operator_client(&trio, 1).add_clerk(office).await;
     let basket = offer_series_and_pass(&trio, &on_sale).await;
+    let reservation = json!({"selection": {"best_available": {"quantity": 1}}, "name": "John Smith"});
+    operator_client(&trio, 2)
+        .post(&format!("performances/{}/reservations", on_sale.performance), reservation)
+        .await;
     trio.move_venue(&on_sale, 3).await;
+    let query =
+        LookupQuery::new(Selection::new(None, [venue]), OrderFilter::matching("Jon Smyth"), Some(Vec::new()));
+    assert_eq!(trio.town.app(1).replica.look_up(vec![query]).await.reservations.len(), 1);
 
     restart_offline(&mut trio, None).await;
     let is_routed = |app: &App| app.replica.context().views.current().group_of_venue(venue) == GroupId(3);
@@ -123,6 +133,8 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
         let found = clerk.get(&format!("offices/{office}/bookings?{scope}&q=mueller+joerg")).await;
         assert_eq!((&found["items"][0]["id"], &found["items"][1]), (&booking["id"], &Value::Null), "{scope}");
     }
+    let found = clerk.get(&format!("offices/{office}/bookings?all_performances=true&q=Jorg+Miller")).await;
+    assert_eq!(found["similar"][0]["id"], booking["id"]);
     trio.close().await;
 }
 
