@@ -12,7 +12,7 @@ use crate::office::rows::{OfficeRows, group_scope};
 use crate::office::till::Reservation;
 use crate::order::{Buyer, Order};
 use crate::order_extension::OrderExtension;
-use crate::packages::{Package, Renewal, RenewalStatus};
+use crate::packages::{KeptDate, Package, PackageSale, Renewal, RenewalStatus};
 use crate::read::Reader;
 
 /// Maximum number of [records](ContactCorrection::records) in one correction.
@@ -94,6 +94,7 @@ impl LinkedRecords {
         let mut linked = Self::default();
         let mut seen = BTreeSet::new();
         let mut purchases = BTreeSet::new();
+        let mut sets = BTreeSet::new();
         while let Some(record) = pending.pop() {
             if !seen.insert(record) {
                 continue;
@@ -109,15 +110,8 @@ impl LinkedRecords {
                         let copies = order.copies_of_buyer(Some(rows), load)?;
                         pending.extend(copies.iter().map(|copy| CustomerRecord::Order(copy.id)));
                     }
-                    if let Some(sale) = &extension.package {
-                        pending.extend(sale.renewal.map(|id| CustomerRecord::Renewal(sale.package, id)));
-                        if let Some(first) = sale.first_order() {
-                            let all =
-                                rows.items_between::<Package>(group_scope(id.partition()), 0, u128::MAX)?;
-                            let next =
-                                |package| CustomerRecord::Renewal(PackageId(package), RenewalId(first.0));
-                            pending.extend(all.into_iter().map(next));
-                        }
+                    if let Some(sale) = extension.package.as_ref().filter(|sale| sets.insert(sale.first_order())) {
+                        pending.extend(links_of_set(rows, sale)?);
                     }
                     linked.contact.merge(&extension.contact);
                     linked.orders.push(order);
@@ -138,6 +132,22 @@ impl LinkedRecords {
         }
         Ok(linked)
     }
+}
+
+/// Returns the renewals before and after a set, and the separate purchases of added dates. Some may not exist.
+fn links_of_set(rows: &impl OfficeRows, sale: &PackageSale) -> Result<Vec<CustomerRecord>, FatalError> {
+    let Some(first) = sale.first_order() else { return Ok(Vec::new()) };
+    let venue = group_scope(first.partition());
+    let mut links = Vec::from_iter(sale.renewal.map(|id| CustomerRecord::Renewal(sale.package, id)));
+    for package in rows.items_between::<Package>(venue, 0, u128::MAX)? {
+        links.push(CustomerRecord::Renewal(PackageId(package), RenewalId(first.0)));
+    }
+    links.extend(sale.added_to.map(CustomerRecord::Order));
+    for date in rows.one::<Package>(venue, sale.package.0)?.into_iter().flat_map(|package| package.added) {
+        let kept = rows.one::<KeptDate>(date.performance.0, first.0)?;
+        links.extend(kept.and_then(|kept| kept.order).map(CustomerRecord::Order));
+    }
+    Ok(links)
 }
 
 /// Returns the details of a reservation. They are empty for any other hold.

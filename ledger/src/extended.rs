@@ -254,10 +254,10 @@ pub enum ExtendedCommand {
     /// must check that all items have the same seller.
     #[stored(since = 20)]
     TradeAtTill(Box<TillBasket>),
-    /// Stores contact details with new comps, or with a reservation or a sale at a venue's own box office.
+    /// Stores contact details with a reservation or a sale at a venue's own box office.
     #[stored(since = 21, fields = 2)]
     WithContact {
-        /// The command that issues, reserves or sells.
+        /// The command that reserves or sells.
         command: Box<Command>,
         /// The customer's details.
         contact: ContactInput,

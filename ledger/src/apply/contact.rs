@@ -16,17 +16,10 @@ use crate::refusal::Refusal;
 use crate::{levels, tables};
 
 impl LedgerEntry<'_> {
-    /// Issues comps, reserves seats or sells at a till, and stores the details with the result.
+    /// Reserves seats or sells at a till, and stores the details with the result.
     pub(super) fn apply_with_contact(&mut self, command: &Command, input: &ContactInput) -> CommandResult {
         input.check()?;
-        let Command::Office(office, action) = command else {
-            let Command::IssueComps(request) = command else { return Err(InvalidContact::NoCustomer.into()) };
-            let outcome = self.issue_comps(request)?;
-            if let Outcome::Ordered { order, .. } = outcome {
-                self.enter_contact(order, input)?;
-            }
-            return Ok(outcome);
-        };
+        let Command::Office(office, action) = command else { return Err(InvalidContact::NoCustomer.into()) };
         if !office.is_venue_office() {
             return Err(OfficeRefusal::OtherOffice.into());
         }
