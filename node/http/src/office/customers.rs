@@ -9,7 +9,7 @@ use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{OfficeId, Order, OrganizationId};
-use marquee_services::office::search::find_purchases;
+use marquee_services::office::search::{find_by_phone, find_purchases};
 use marquee_services::office::staff::office_venue;
 use marquee_services::selling::contacts::read_local_contact;
 use marquee_state::organizations::Resource;
@@ -94,6 +94,7 @@ fn list_customers(
     text: &str,
 ) -> Result<Vec<KnownCustomer>, Problem> {
     let (mut exact, next) = find_purchases(&app.replica, office, None, text, None, PURCHASES_MAX)?;
+    exact.orders.extend(find_by_phone(&app.replica, office, text)?);
     exact.orders.retain(|order| {
         Resource::sale(order).organization(&app.replica.catalog_cache().read()) == Some(owner)
     });
