@@ -110,7 +110,9 @@ impl LinkedRecords {
                         let copies = order.copies_of_buyer(Some(rows), load)?;
                         pending.extend(copies.iter().map(|copy| CustomerRecord::Order(copy.id)));
                     }
-                    if let Some(sale) = extension.package.as_ref().filter(|sale| sets.insert(sale.first_order())) {
+                    if let Some(sale) =
+                        extension.package.as_ref().filter(|sale| sets.insert(sale.first_order()))
+                    {
                         pending.extend(links_of_set(rows, sale)?);
                     }
                     linked.contact.merge(&extension.contact);
