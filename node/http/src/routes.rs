@@ -156,6 +156,7 @@ routes! {
     GET    "/v1/offices/{id}/bookings"                            Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("offices.bookings.view") => OFFICE_BOOKINGS;
     GET    "/v1/offices/{id}/customers"                           Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("offices.customers.view") => OFFICE_CUSTOMERS;
     PUT    "/v1/bookings/{id}/note"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => BOOKING_NOTE_PUT;
+    POST   "/v1/bookings/{id}/till-seat-move"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => BOOKING_TILL_SEAT_MOVE;
     POST   "/v1/performances/{id}/reservations"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RESERVATIONS_POST;
     DELETE "/v1/reservations/{id}"                                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => RESERVATION_DELETE;
     POST   "/v1/reservations/{id}/payment-link"                   Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    needs ServeBuyers => PAYMENT_LINK_POST;
@@ -510,6 +511,7 @@ routes! {
     POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.cancellation.create") needs Refund => BOOKING_CANCELLATION;
     POST   "/v1/bookings/{id}/purchase-cancellation"              Id       SignedIn(Refund)            Usual Small Api  1 Never  NoStore Change("bookings.purchase-cancellation.create") needs Refund => BOOKING_PURCHASE_CANCELLATION;
     POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.exchanges.create") needs ServeBuyers => BOOKING_EXCHANGES;
+    POST   "/v1/bookings/{id}/seat-move"                          Id       SignedIn(EditOrders)        Usual Small Api  1 Never  NoStore Change("bookings.seat-move.create") needs ServeBuyers => BOOKING_SEAT_MOVE;
     POST   "/v1/bookings/{id}/erasure"                            Id       Holder                      Usual Small Api  1 Never  NoStore Change("bookings.erasure.create") => BOOKING_ERASURE;
     GET    "/v1/bookings/{id}/tickets.pdf"                        Id       Holder(EditOrders)          Usual Small Api  4 Never  NoStore Read("bookings.tickets.view") => BOOKING_TICKETS;
     GET    "/v1/bookings/{id}/documents"                          Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.documents.view") => BOOKING_DOCUMENTS;
@@ -724,6 +726,8 @@ routes! {
     POST   "/organizer/orders/{id}/refund"                        Id       Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("bookings.refund.submit") needs Refund => ORGANIZER_ORDER_REFUND_POST;
     GET    "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.exchange.view") => ORGANIZER_ORDER_EXCHANGE;
     POST   "/organizer/orders/{id}/exchange"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.exchange.submit") needs ServeBuyers => ORGANIZER_ORDER_EXCHANGE_POST;
+    GET    "/organizer/orders/{id}/seats"                         Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.seats.view") => ORGANIZER_ORDER_SEATS;
+    POST   "/organizer/orders/{id}/seats"                         Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.seats.submit") needs ServeBuyers => ORGANIZER_ORDER_SEATS_POST;
     POST   "/organizer/orders/{id}/letters"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.emails.submit") needs ServeBuyers => ORGANIZER_ORDER_LETTERS;
     POST   "/organizer/orders/{id}/scan-undo"                     Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.scan-undo.submit") needs ServeBuyers => ORGANIZER_ORDER_SCAN_UNDO;
     GET    "/organizer/orders/{id}/settlement"                    Id       Organizer(SettleBalances)   Usual Small Page 1 Never  NoStore Read("bookings.settlement.view") => ORGANIZER_ORDER_SETTLEMENT;

@@ -90,6 +90,7 @@ const REPLAYED: &[&str] = &[
     "/organizer/orders/{id}/letters",
     "/organizer/orders/{id}/refund",
     "/organizer/orders/{id}/scan-undo",
+    "/organizer/orders/{id}/seats",
     "/organizer/orders/{id}/settlement",
     "/organizer/orders/{id}/transfer",
     "/organizer/payouts",

@@ -32,6 +32,7 @@ mod quotes;
 mod receipt_layout;
 mod receipts;
 pub mod reports;
+mod seat_moves;
 pub(crate) mod staff;
 mod tills;
 mod vouchers;
@@ -46,6 +47,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(bookings::router(app))
         .merge(customers::router(app))
         .merge(phone_orders::router(app))
+        .merge(seat_moves::router(app))
         .merge(tills::router(app))
         .merge(products::router(app))
         .merge(quotes::router(app))

@@ -32,6 +32,7 @@ pub mod purchase_details;
 pub mod purchase_summary;
 pub mod queue;
 pub mod remote_seat_maps;
+pub mod seat_moves;
 pub mod seats;
 pub(crate) mod selection;
 pub mod series_codes;

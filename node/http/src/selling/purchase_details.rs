@@ -226,10 +226,18 @@ impl PurchaseDetails {
     /// `covered` are the positions of its [items](PurchaseTicket::items).
     #[must_use]
     pub fn series_scope(&self, texts: Texts, covered: &[usize]) -> String {
-        let exceptions = self.items.iter().enumerate().filter(|(position, item)| {
-            item.state == ItemState::Valid && item.kind.is_in_package() && !covered.contains(position)
-        });
-        let exceptions: Vec<String> = exceptions.map(|(_position, item)| item.label()).collect();
+        // An exchange of another seat adds a second item for the same performance.
+        let mut listed: Vec<_> =
+            covered.iter().map(|position| self.items[*position].order.performance).collect();
+        let mut exceptions = Vec::new();
+        for item in
+            self.items.iter().filter(|item| item.state == ItemState::Valid && item.kind.is_in_package())
+        {
+            if !listed.contains(&item.order.performance) {
+                listed.push(item.order.performance);
+                exceptions.push(item.label());
+            }
+        }
         if exceptions.is_empty() {
             texts.t("season-code").into_owned()
         } else {

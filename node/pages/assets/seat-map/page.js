@@ -82,7 +82,7 @@ async function start() {
   await nextTask();
   new SeatList(part("seat-list"), part("seat-search"), hall, choice, filter, pick);
   choice.onChange(() => choice.seats.size > 0 && hint(hall, neighbours, choice, find));
-  bindBest(part("best-available"), find);
+  if (part("best-available")) bindBest(part("best-available"), find);
   for (const legend of root.querySelectorAll(".legend")) bindLegend(legend, filter);
   if (part("filter")) bindFilter(part("filter"), filter, say);
   bindSheet(root);

@@ -84,6 +84,9 @@ impl OrderEmailContext<'_> {
         if let (OrderNotice::Booked, Some(name)) = (notice, &about.package) {
             return texts.with("season-email", "name", name);
         }
+        if notice == OrderNotice::Exchanged && order.is_seat_move() {
+            return texts.with("email-seat-move", "title", &about.title);
+        }
         let item = about.leading_item();
         let is_one_item = about.items.len() == 1;
         let is_partial_return = matches!(notice, OrderNotice::Cancelled { .. })
@@ -136,6 +139,9 @@ impl OrderEmailContext<'_> {
             OrderNotice::Unfulfilled => {
                 let exchange = order.replacement().map(|_failed| translate("email-exchange-failed"));
                 std::iter::once(translate("letter-unfulfilled-words")).chain(exchange).collect()
+            }
+            OrderNotice::Exchanged if order.is_seat_move() => {
+                vec![translate("email-seat-move-words"), unless_blocked("letter-booked-words")]
             }
             OrderNotice::Exchanged => {
                 let replaced =

@@ -325,14 +325,13 @@ fn is_covered(order: &Order, notice: OrderNotice, concerned: &[&Order]) -> bool 
         OrderNotice::Declined | OrderNotice::Expired | OrderNotice::PaymentDue | OrderNotice::Unfulfilled => {
             older.any(|other| other.payer_id() == order.payer_id())
         }
-        OrderNotice::ChargedBack => older.next().is_some(),
+        OrderNotice::ChargedBack | OrderNotice::Exchanged => older.next().is_some(),
         OrderNotice::Cancelled { .. }
         | OrderNotice::Refunded { .. }
         | OrderNotice::RefundFailed { .. }
         | OrderNotice::RefundSent { .. }
         | OrderNotice::Moved { .. }
         | OrderNotice::VenueChanged(_)
-        | OrderNotice::Exchanged
         | OrderNotice::Reissued
         | OrderNotice::Ticket { .. } => false,
     }

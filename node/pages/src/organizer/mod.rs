@@ -144,6 +144,7 @@ mod rules_form;
 mod sales_rules;
 mod scheduled_emails;
 mod search;
+mod seat_move;
 mod settings;
 mod settlement;
 mod setup;
@@ -350,6 +351,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_ORDER_REFUND_POST, refunds::issue_refund)
         .route(&routes::ORGANIZER_ORDER_EXCHANGE, exchange::show_exchange)
         .route(&routes::ORGANIZER_ORDER_EXCHANGE_POST, exchange::submit_exchange)
+        .route(&routes::ORGANIZER_ORDER_SEATS, seat_move::show_seat_move)
+        .route(&routes::ORGANIZER_ORDER_SEATS_POST, seat_move::submit_seat_move)
         .route(&routes::ORGANIZER_ORDER_LETTERS, order_emails::resend_or_stop_email)
         .route(&routes::ORGANIZER_ORDER_SCAN_UNDO, order::undo_scan)
         .route(&routes::ORGANIZER_ORDER_SETTLEMENT, settlement::show_settlement_form)

@@ -31,6 +31,7 @@ use super::order_history::{HistoryEntry, OrderHistory, acting_accounts};
 use super::order_items::{ItemSection, has_remaining_dates, payment_scope};
 use super::order_money::MoneySection;
 use super::orders::purchase_badge;
+use super::seat_move::seat_move_href;
 use super::view_models::{Badge, Breadcrumb};
 
 #[derive(Template)]
@@ -60,6 +61,7 @@ struct OrderPage {
     history: Vec<HistoryRow>,
     can_undo_scans: bool,
     can_refund_remaining: bool,
+    seat_move_href: Option<String>,
     /// Link to the page that changes the buyer. `None` unless the buyer has a booked order.
     buyer_href: Option<String>,
     /// The buyer's link to the booking.
@@ -173,6 +175,8 @@ pub(super) async fn show_order(
             && organizer.is_allowed(Permission::EditOrders, Resource::Venue(details.venue.id)),
         can_refund_remaining: organizer.grant.has(Permission::Refund)
             && has_remaining_dates(&organizer.page_context, &purchase),
+        seat_move_href: seat_move_href(&organizer, &purchase)?
+            .filter(|_href| items.iter().any(|item| item.can_exchange)),
         buyer_href: changeable
             .filter(|_order| can_edit)
             .map(|order| format!("{}/buyer", organizer.order_path(order.id))),

@@ -70,10 +70,10 @@ pub(super) async fn list_emails(organizer: &OrganizerContext, purchase: &Purchas
     for (item, found) in purchase.items.iter().zip(join_all(queries).await) {
         emails.extend(found.into_iter().map(|email| (item, email)));
     }
-    // One e-mail covers a whole checkout, and those of its other orders are skipped.
+    // One e-mail covers a whole checkout or seat move, and those of its other orders are skipped.
     emails.retain(|(item, email)| {
         let is_skipped = matches!(&email.state, MessageStatus::GivenUp { because, .. } if because == email_delivery::SKIPPED_REASON);
-        !is_skipped || !item.order.is_basket_member()
+        !is_skipped || !(item.order.is_basket_member() || item.order.is_seat_move())
     });
     emails.sort_by_key(|(_item, email)| email.written_ms);
     let rows = emails.iter().map(|(item, email)| {

@@ -14,9 +14,10 @@ use marquee_http::extract::Id;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
-use marquee_ledger::rules::{Action, Party};
+use marquee_ledger::rules::{Action, Party, PaymentState};
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{AccountId, EventId, HoldId, Order, OrderId, PerformanceId};
+use marquee_ledger::{AccountId, EventId, HoldId, Order, OrderId, PerformanceId, levels};
+use marquee_services::office::office_level;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, ActingAs, ExchangeInput};
 use marquee_state::catalog::entity::Performance;
@@ -127,6 +128,8 @@ pub(crate) fn exchangeable_tickets(
         |index: &usize| order.permits(Action::Exchange, party, *index, door.is_used(*index)).is_ok();
     Ok(if party == Party::Buyer {
         order.exchangeable_by_buyer(performance.rules(), &door.used, page_context.app.now_ms())
+    } else if order.payment_state() == PaymentState::Invoiced {
+        Vec::new()
     } else {
         (0..order.tickets.len()).filter(is_allowed).collect()
     })
@@ -241,9 +244,11 @@ impl<'v> ExchangeFlow<'v> {
                 .catalog_cache()
                 .read()
                 .allows(Capability::BePublic, Resource::Event(other.event));
+        let level = office_level(&self.page_context.app.replica, self.order.performance.office());
+        let may_swap = self.by.is_some() && level >= levels::SUBSCRIBER_MOVES;
         is_open
             && is_visible
-            && (other.event == self.order.event || !self.order.is_package())
+            && (other.event == self.order.event || !self.order.is_package() || may_swap)
             && !other.schedule.is_planned()
             && other.status == PerformanceStatus::Scheduled
             && other.id.partition() == self.order.id.partition()

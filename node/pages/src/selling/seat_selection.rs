@@ -57,6 +57,7 @@ struct PerformancePage {
     /// The URL that receives the selection.
     action: String,
     has_fixed_quantity: bool,
+    is_seat_move: bool,
     continue_key: &'static str,
     closed: Option<SalesClosedNotice>,
     /// Whether the notice in `closed` offers to join the waiting room.
@@ -213,7 +214,7 @@ pub(super) fn show_exchange_seats(
 }
 
 /// Shows the seat map with a package's prices. The package's sales period applies instead of the performance's.
-pub(super) fn show_package_seats(
+pub(crate) fn show_package_seats(
     page_context: &PageContext,
     details: &PerformanceDetails,
     table: &PriceTable,
@@ -229,7 +230,7 @@ pub(super) fn show_package_seats(
         limit: seats.limit,
         order_fees: seats.order_fees.clone(),
         has_fixed_quantity: seats.has_fixed_quantity,
-        continue_key: if seats.is_last { "continue-to-checkout" } else { "season-next" },
+        continue_key: seats.continue_key,
         closed: None,
         returns: None,
         party_max: None,
@@ -249,6 +250,15 @@ pub(super) fn show_package_seats(
     if let Some(summary) = &seats.summary {
         page.title.clone_from(&seats.name);
         page.when.text.clone_from(summary);
+    }
+    if seats.is_seat_move {
+        page.is_seat_move = true;
+        // The map leaves no room in the page's size budget for the scripts of these two header links.
+        page.frame.is_told = false;
+        page.frame.support = false;
+        let reason = problem.and_then(|problem| problem.extension("reason")?.as_str());
+        page.problem =
+            problem.zip(reason).map(|(problem, words)| ProblemView::with_words(problem, words.to_owned()));
     }
     page.package = Some(seats);
     render_step(page_context, page, problem)
@@ -335,6 +345,7 @@ fn build_page(
         package: None,
         action: format!("/performances/{id}/hold"),
         has_fixed_quantity: false,
+        is_seat_move: false,
         continue_key: "continue-to-checkout",
         problem: problem.map(ProblemView::new),
         link: code.view(page_context, &details.performance, &hall, &table, is_soon),

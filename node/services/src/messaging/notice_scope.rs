@@ -47,9 +47,11 @@ pub fn concerned_orders<'o>(
             Some(at_ms) => select(&|other| charged_back_at_ms(other) == Some(at_ms)),
             None => own(),
         },
+        OrderNotice::Exchanged => select(&|other| {
+            other.id == order.id || (other.was_moved_with(order) && other.valid_tickets().next().is_some())
+        }),
         OrderNotice::Moved { .. }
         | OrderNotice::VenueChanged(_)
-        | OrderNotice::Exchanged
         | OrderNotice::Reissued
         | OrderNotice::Ticket { .. } => own(),
     }

@@ -394,6 +394,8 @@ kinds! {
         "Choose a performance with the same venue, seller and currency.";
     EXCHANGE_OUTDATED = 409 "exchange-outdated", "The tickets changed after the exchange was started",
         "Release the hold, read the order again and start a new exchange.";
+    SEAT_MOVE_IMPOSSIBLE = 409 "seat-move-impossible", "The subscriber cannot be moved to these seats",
+        "No ticket was changed.";
     PAYMENT_METHOD_REQUIRED = 422 "payment-method-required", "A payment method is required",
         "Send the request again with \"payment\". Only an exchange for which nothing is due needs none.";
     PAYMENT_DISPUTED = 409 "payment-disputed", "The payment is disputed or was charged back",

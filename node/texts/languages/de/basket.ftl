@@ -22,7 +22,7 @@ booking-performances = { $count ->
    *[other] { $count } Vorstellungen
 }
 booking-only-for = Nur für { $item }:
-booking-series-code-except = Dieser Code gilt für je einen Eintritt zu jeder Vorstellung Ihrer Reihe, außer: { $items }.
+booking-series-code-except = Dieser Code gilt für je einen Eintritt zu jeder Abo-Vorstellung dieser Buchung, außer: { $items }.
 booking-other-documents = Für die übrigen Teile dieses Kaufs
 booking-transfer-covers = Übertragen wird nur dieses Ticket für { $item }.
 booking-use-series-code = Zeigen Sie am Einlass den Code Ihres Abos weiter oben.

@@ -76,3 +76,31 @@ art-exchange = Kann ich Termin oder Plätze ändern?
 art-exchange-how = Ja, wenn der Veranstalter es erlaubt und die Stornofrist nicht abgelaufen ist. Öffnen Sie [Ihre Buchung] und wählen Sie „Tickets umtauschen“. Wählen Sie die Tickets, einen Termin derselben Veranstaltung am selben Ort und die neuen Plätze.
 art-exchange-price = Andere Plätze derselben Vorstellung und Preiskategorie kosten bei gleicher Ticketart nichts. Kosten die neuen Tickets mehr, zahlen Sie nur die Differenz. Kosten sie weniger, wird die Differenz gemäß den [Erstattungsbedingungen] erstattet. Sie sehen den Betrag vor dem Bestätigen, und Ihre Tickets gelten, bis der Umtausch abgeschlossen ist.
 art-exchange-limits = Gescannte, übertragene oder an der Kasse gekaufte Tickets können Sie nicht online umtauschen. Wenn Ihre Buchung keinen Umtausch anbietet, [schreiben Sie uns].
+
+# Moving a subscriber to other seats.
+seat-move-title = Auf andere Plätze umsetzen
+seat-move-which = Plätze, die frei werden
+seat-move-dates = { $count ->
+    [one] Ein verbleibender Termin
+   *[other] { $count } verbleibende Termine
+}
+seat-move-hint = Es wird nichts berechnet oder erstattet, und die Verlängerung behält die neuen Plätze. Eine bereits verlängerte Spielzeit setzen Sie gesondert um. Benutzte, übertragene oder in eine andere Vorstellung getauschte Tickets bleiben unverändert.
+seat-move-choose = Neue Plätze wählen
+seat-move-pick = { $count ->
+    [one] Wählen Sie einen neuen Platz. Die angebotenen Plätze sind an allen verbleibenden Terminen frei.
+   *[other] Wählen Sie { $count } neue Plätze. Die angebotenen Plätze sind an allen verbleibenden Terminen frei.
+}
+seat-move-confirm = Auf diese Plätze umsetzen
+seat-move-nothing = Diese Buchung hat keine Abo-Tickets, die sich umsetzen lassen.
+seat-move-same = Das Abonnement hat diese Plätze bereits.
+seat-move-count = { $count ->
+    [one] Das Abonnement muss danach genau einen Platz haben.
+   *[other] Das Abonnement muss danach { $count } verschiedene Plätze haben.
+}
+seat-move-unavailable = { $seat } ist für { $date } nicht verfügbar.
+seat-move-other-hall = { $date } hat einen anderen Saal oder Saalplan. Tauschen Sie die Tickets für jeden Termin einzeln um.
+seat-move-blocked = Die Tickets für { $date } lassen sich nicht umtauschen: { $reason }.
+problem-seat-move-impossible = Das Abonnement wurde nicht umgesetzt
+problem-seat-move-impossible-words = Kein Ticket wurde geändert.
+email-seat-move = Ihre neuen Plätze: { $title }
+email-seat-move-words = Wir haben Sie kostenlos auf andere Plätze umgesetzt. Jedes dieser Tickets hat einen eigenen Code. Ihre bisherigen Tickets und Ihr Abo-Code gelten für die abgegebenen Plätze nicht mehr.

@@ -30,9 +30,9 @@ season-choose-again = Um diese Tickets zu ändern, entfernen Sie das Abo und wä
 season-exchange-event = Ein Abo-Ticket können Sie nur gegen einen anderen Termin derselben Veranstaltung tauschen.
 season-exchange-until = Die Tickets für diese Vorstellung können Sie bis { $until } tauschen.
 season-exchange-note = Ihr Abo-Preis bleibt. Für einen teureren Platz oder Termin zahlen Sie die Differenz, für einen günstigeren wird nichts erstattet. Zeigen Sie am Einlass die neuen Tickets.
-season-code = Dieser Code gilt für je einen Eintritt zu jeder Vorstellung Ihrer Reihe.
+season-code = Dieser Code gilt für je einen Eintritt zu jeder Abo-Vorstellung dieser Buchung.
 season-code-printed = Die Termine stehen auf den folgenden Einzeltickets. Am Einlass gilt beides.
-season-code-terms = Wenn Sie ein Ticket übertragen oder tauschen, gilt dieser Code für diese Vorstellung nicht mehr. Geben Sie ihn nicht weiter.
+season-code-terms = Er gilt nicht für übertragene, getauschte oder umgesetzte Tickets und nicht für später ergänzte Termine. Geben Sie ihn nicht weiter.
 season-email = Ihr Abonnement: { $name }
 
 season-new = Neues Abonnement

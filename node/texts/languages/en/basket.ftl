@@ -22,7 +22,7 @@ booking-performances = { $count ->
    *[other] { $count } performances
 }
 booking-only-for = Only for { $item }:
-booking-series-code-except = This code admits once to each performance of your series, except: { $items }.
+booking-series-code-except = This code admits once to each series performance in this booking, except: { $items }.
 booking-other-documents = For the other parts of this purchase
 booking-transfer-covers = This transfers only this ticket for { $item }.
 booking-use-series-code = At the door, show the season ticket’s code above.

@@ -76,3 +76,31 @@ art-exchange = Can I change my date or seats?
 art-exchange-how = Yes, if the organizer allows it and the cancellation deadline has not passed. Open [your booking] and select “Exchange tickets”. Choose the tickets, a date of the same event at the same venue, and the new seats.
 art-exchange-price = Other seats in the same performance and price category cost nothing if you keep the ticket types. If the new tickets cost more, you pay only the difference. If they cost less, the difference is refunded under the [refund policy]. You see the amount before you confirm, and your tickets stay valid until the exchange is complete.
 art-exchange-limits = You cannot exchange tickets online that were scanned, transferred or bought at the box office. If your booking offers no exchange, [contact us].
+
+# Moving a subscriber to other seats.
+seat-move-title = Move to other seats
+seat-move-which = Seats to give up
+seat-move-dates = { $count ->
+    [one] One remaining date
+   *[other] { $count } remaining dates
+}
+seat-move-hint = Nothing is charged or refunded, and the renewal keeps the new seats. A season that is already renewed must be moved separately. Tickets that were used, transferred or swapped for another performance stay as they are.
+seat-move-choose = Choose the new seats
+seat-move-pick = { $count ->
+    [one] Choose one new seat. The seats on offer are free on all remaining dates.
+   *[other] Choose { $count } new seats. The seats on offer are free on all remaining dates.
+}
+seat-move-confirm = Move to these seats
+seat-move-nothing = This booking has no series tickets that can be moved.
+seat-move-same = The subscriber already has these seats.
+seat-move-count = { $count ->
+    [one] The subscriber must have exactly one seat after the move.
+   *[other] The subscriber must have { $count } different seats after the move.
+}
+seat-move-unavailable = { $seat } is not available for { $date }.
+seat-move-other-hall = { $date } uses another hall or seat map. Exchange the tickets date by date.
+seat-move-blocked = The tickets for { $date } cannot be exchanged: { $reason }.
+problem-seat-move-impossible = The subscriber was not moved
+problem-seat-move-impossible-words = No ticket was changed.
+email-seat-move = Your new seats: { $title }
+email-seat-move-words = We have moved you to other seats, at no charge. Each of these tickets has its own code. Your earlier tickets and your season ticket’s code no longer admit to the seats that you gave up.

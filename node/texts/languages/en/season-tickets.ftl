@@ -30,9 +30,9 @@ season-choose-again = To change these tickets, remove the season ticket and choo
 season-exchange-event = You can exchange a season ticket only for another date of the same event.
 season-exchange-until = You can exchange the tickets for this performance until { $until }.
 season-exchange-note = You keep your season price. A more expensive seat or date costs the difference, and a cheaper one is not refunded. At the door, show the new tickets.
-season-code = This code admits once to each performance of your series.
+season-code = This code admits once to each series performance in this booking.
 season-code-printed = The single tickets that follow show the dates. Use either at the door.
-season-code-terms = If you transfer or exchange one ticket, this code stops working for that performance. Do not share it.
+season-code-terms = It does not cover a ticket that is transferred, exchanged or moved to another seat, or a date that is added later. Do not share it.
 season-email = Your season ticket: { $name }
 
 season-new = New season ticket

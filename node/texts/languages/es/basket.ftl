@@ -22,7 +22,7 @@ booking-performances = { $count ->
    *[other] { $count } funciones
 }
 booking-only-for = Solo para { $item }:
-booking-series-code-except = Este código permite entrar una vez a cada función de su serie, excepto: { $items }.
+booking-series-code-except = Este código permite entrar una vez a cada función de abono de esta reserva, excepto: { $items }.
 booking-other-documents = Para las demás partes de esta compra
 booking-transfer-covers = Solo se transfiere esta entrada para { $item }.
 booking-use-series-code = En la puerta, muestre el código del abono que aparece arriba.

@@ -76,3 +76,31 @@ art-exchange = ¿Puedo cambiar la fecha o los asientos?
 art-exchange-how = Sí, si el organizador lo permite y no ha vencido el plazo de cancelación. Abra [su reserva] y seleccione «Cambiar entradas». Elija las entradas, una fecha del mismo evento en el mismo recinto y los asientos nuevos.
 art-exchange-price = Otros asientos de la misma función y categoría de precio no cuestan nada si mantiene el tipo de entrada. Si las entradas nuevas cuestan más, solo paga la diferencia. Si cuestan menos, la diferencia se devuelve según la [política de reembolso]. Verá el importe antes de confirmar, y sus entradas siguen siendo válidas hasta que se complete el cambio.
 art-exchange-limits = No puede cambiar en línea entradas escaneadas, transferidas o compradas en taquilla. Si su reserva no ofrece el cambio, [escríbanos].
+
+# Moving a subscriber to other seats.
+seat-move-title = Trasladar a otras butacas
+seat-move-which = Butacas que se dejan
+seat-move-dates = { $count ->
+    [one] Una fecha restante
+   *[other] { $count } fechas restantes
+}
+seat-move-hint = No se cobra ni se reembolsa nada, y la renovación conserva las nuevas butacas. Una temporada ya renovada se traslada por separado. Las entradas usadas, transferidas o cambiadas por otra función no se modifican.
+seat-move-choose = Elegir las nuevas butacas
+seat-move-pick = { $count ->
+    [one] Elija una butaca nueva. Las butacas ofrecidas están libres en todas las fechas restantes.
+   *[other] Elija { $count } butacas nuevas. Las butacas ofrecidas están libres en todas las fechas restantes.
+}
+seat-move-confirm = Trasladar a estas butacas
+seat-move-nothing = Esta reserva no tiene entradas de abono que se puedan trasladar.
+seat-move-same = El abono ya tiene estas butacas.
+seat-move-count = { $count ->
+    [one] Tras el traslado, el abono debe tener exactamente una butaca.
+   *[other] Tras el traslado, el abono debe tener { $count } butacas distintas.
+}
+seat-move-unavailable = { $seat } no está disponible para { $date }.
+seat-move-other-hall = { $date } usa otra sala u otro plano. Cambie las entradas fecha por fecha.
+seat-move-blocked = Las entradas de { $date } no se pueden cambiar: { $reason }.
+problem-seat-move-impossible = El abono no se ha trasladado
+problem-seat-move-impossible-words = No se ha modificado ninguna entrada.
+email-seat-move = Sus nuevas butacas: { $title }
+email-seat-move-words = Le hemos trasladado a otras butacas sin coste. Cada una de estas entradas tiene su propio código. Sus entradas anteriores y el código de su abono ya no valen para las butacas que ha dejado.

@@ -30,9 +30,9 @@ season-choose-again = Para cambiar estas entradas, quite el abono y vuelva a ele
 season-exchange-event = Una entrada de abono solo se puede cambiar por otra fecha del mismo evento.
 season-exchange-until = Puede cambiar las entradas de esta función hasta el { $until }.
 season-exchange-note = Conserva el precio del abono. Si la butaca o la fecha es más cara, paga la diferencia; si es más barata, no hay reembolso. En la puerta, muestre las entradas nuevas.
-season-code = Este código permite entrar una vez a cada función de su serie.
+season-code = Este código permite entrar una vez a cada función de abono de esta reserva.
 season-code-printed = Las entradas sueltas que siguen indican las fechas. En la puerta sirven ambos.
-season-code-terms = Si transfiere o cambia una entrada, este código deja de valer para esa función. No lo comparta.
+season-code-terms = No vale para entradas transferidas, cambiadas o trasladadas a otra butaca, ni para fechas añadidas después. No lo comparta.
 season-email = Su abono: { $name }
 
 season-new = Nuevo abono

@@ -280,6 +280,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
             "ExchangeForm",
             json!({"tickets": some(prefixed_id(TicketId::PREFIX)), "performance_id": prefixed_id(PerformanceId::PREFIX)}),
         ),
+        ("SeatMoveForm", json!({"seats": {"minItems": 1, "maxItems": TICKETS_PER_ORDER_MAX}})),
         ("PurchaseCancellation", json!({"reason": reason()})),
         ("RefundWish", json!({"lines": {"minItems": 1, "items": at_most(u16::MAX)}})),
         (

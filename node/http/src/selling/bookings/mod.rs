@@ -13,6 +13,7 @@ pub mod free {
 mod history;
 mod purchase;
 mod purchase_cancellation;
+mod seat_move;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -78,6 +79,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(super::contacts::router(app))
         .merge(super::customers::router(app))
         .merge(debts::router(app))
+        .api_route(&routes::BOOKING_SEAT_MOVE, routes!(seat_move::move_subscriber))
         .merge(super::exchanges::router(app))
         .merge(super::documents::router(app))
         .merge(super::erasure::router(app))

@@ -48,9 +48,12 @@ pub(crate) struct PackageSeats {
     pub(crate) limit: u32,
     /// Whether an earlier step has decided the number of tickets.
     pub(crate) has_fixed_quantity: bool,
-    pub(crate) is_last: bool,
+    /// The message key of the button that submits the selection.
+    pub(crate) continue_key: &'static str,
     /// The URL of a waiting room that the buyer must pass first.
     pub(crate) queue: Option<String>,
+    /// Whether staff move a subscriber, which holds and charges nothing.
+    pub(crate) is_seat_move: bool,
 }
 
 /// The buyer's choices so far.
@@ -127,7 +130,7 @@ pub(crate) async fn submit_seats(
     progress.show(&page_context, Some(&problem))
 }
 
-pub(super) fn query_values(uri: &Uri, name: &str) -> Vec<String> {
+pub(crate) fn query_values(uri: &Uri, name: &str) -> Vec<String> {
     let pairs = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
     pairs.filter(|pair| pair.0 == name).map(|pair| pair.1.into_owned()).collect()
 }
@@ -210,8 +213,9 @@ impl<'p> Progress<'p> {
             other_dates: String::new(),
             limit: limits.fold((MAX_TICKETS / dates.len()) as u32, u32::min),
             has_fixed_quantity: step > 1,
-            is_last: step == self.steps.len(),
+            continue_key: if step == self.steps.len() { "continue-to-checkout" } else { "season-next" },
             queue: self.queue.clone(),
+            is_seat_move: false,
         };
         if offer.package.is_series() {
             seats.instructions = texts.t("season-map-series").into_owned();

@@ -1,0 +1,50 @@
+//! Moving a subscriber to other seats at a till.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use marquee_ledger::history::Actor;
+use marquee_ledger::office::member::ClerkPermission;
+use marquee_ledger::{OfficeId, OrderId, Refusal};
+use marquee_services::organizations::shares::lacks_refund_consent;
+use marquee_services::selling::use_cases;
+
+use super::fields::RequestLanguage;
+use super::staff::{StaffCredentials, StaffPermission};
+use crate::extract::{Id, IdempotencyKey, Json};
+use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
+use crate::selling::seat_moves::{SeatMoveForm, describe_refusal};
+use crate::{App, Problem, kinds, routes};
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app).api_route(&routes::BOOKING_TILL_SEAT_MOVE, routes!(move_subscriber_at_till))
+}
+
+/// Move a subscriber to other seats at a till
+///
+/// Like `POST /v1/bookings/{id}/seat-move`, for a clerk who may refund. No money moves, so there is no receipt.
+#[utoipa::path(
+    post, operation_id = "move_subscriber_at_till", path = routes::BOOKING_TILL_SEAT_MOVE.path, tag = "box office",
+    params(("id" = String, Path, description = "Any order of the subscription")),
+    request_body = SeatMoveForm,
+    responses((status = 204, description = "The subscriber has the new seats")),
+)]
+async fn move_subscriber_at_till(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+    key: IdempotencyKey,
+    Json(form): Json<SeatMoveForm>,
+) -> Result<StatusCode, Problem> {
+    let clerk = who.authorize(&app, OfficeId::for_venue(id.partition()), StaffPermission::Counter)?;
+    clerk.permissions.require(ClerkPermission::Refund).map_err(Refusal::from)?;
+    if lacks_refund_consent(&app.replica, id)? {
+        return Err(Problem::new(kinds::GUEST_CONSENT_REQUIRED));
+    }
+    let by = Actor::Clerk { name: clerk.name, receipt: None };
+    use_cases::move_subscriber_as(&app, key.key(), id, &form.seats, by)
+        .await?
+        .map_err(|refusal| describe_refusal(&app, texts, &refusal))?;
+    Ok(StatusCode::NO_CONTENT)
+}
