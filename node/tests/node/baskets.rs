@@ -52,7 +52,11 @@ pub(crate) fn purchase(holds: &[&Value], method: &str) -> Value {
 }
 
 /// Adds a selection to the basket. Returns the hold, and the response to opening its checkout.
-async fn add(browser: &mut Browser<'_>, seats: &str, selection: (&str, &str)) -> (HoldId, TestResponse) {
+pub(crate) async fn add(
+    browser: &mut Browser<'_>,
+    seats: &str,
+    selection: (&str, &str),
+) -> (HoldId, TestResponse) {
     let page = Box::pin(browser.get(seats)).await;
     let held = Box::pin(browser.submit(&page, &format!("{seats}/hold"), &[selection])).await;
     let checkout = Box::pin(browser.follow(&held)).await;

@@ -10,7 +10,8 @@ use marquee_services::office::read_ledger;
 use marquee_state::messages::MessageSubject;
 use serde_json::{Value, json};
 
-use crate::baskets::add_play;
+use crate::baskets::{add, add_play, hold, purchase};
+use crate::box_office::{open_till, till_path};
 use crate::card_sales;
 use crate::checkout_page::assert_shows;
 use crate::email_verification::confirm_email;
@@ -357,6 +358,85 @@ async fn imported_subscribers_can_export_and_erase_their_data() {
     wait_until(async || season.seats().await == "ffffffkfff").await;
     let list = organizer_browser(&show.house).get(&format!("/organizer{package}/renewals")).await;
     assert_shows(&list, 200, &["count-open\">1<", "count-released\">0<"]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
+    let (show, catcher) = start_with_mail().await;
+    let mut season = Season::new(&show, json!({})).await;
+    let package = season.create(&[]).await;
+    let mut guest = Browser::new(&show.house);
+    guest.get("/session").await;
+    let held = post(&mut guest, &format!("{package}/seats"), &[("quantity", "1")]).await;
+    pay(&mut guest, &held, &["$72.00"]).await;
+    let (office, api, clerk) = open_till(&show).await;
+    let cancellation = format!("performances/{}/cancellation", season.plays[1].1);
+    assert!(api.send("POST", &cancellation, json!({"reason": "Storm"})).await.status.is_success());
+    let mut seller = organizer_browser(&show.house);
+    let form = format!("/organizer{package}");
+    assert_shows(&seller.get(&form).await, 200, &["· Canceled", "Buyers pay now: $36.00"]);
+    assert_shows(&seller.get("/organizer/packages").await, 200, &["$36.00", "subscribers-link\">1<"]);
+
+    let added = Box::pin(add_play(&show, "Faust", 3, json!({}))).await.replace("/performances/", "");
+    let event = show.house.app.selling.performance(added.parse().unwrap()).unwrap().event;
+    season.plays[1] = (event.to_string(), added.clone());
+    let review = season.save(&form, &[]).await;
+    assert_shows(&review, 422, &["will pay $72.00 instead of $36.00", "single tickets cost $90.00"]);
+    assert!(!season.seats().await.contains('k'));
+    let saved =
+        season.save(&form, &[("confirmed_warnings", &field_value(&review, "confirmed_warnings"))]).await;
+    let page = seller.follow(&saved).await;
+    assert_shows(&page, 200, &["1 subscriber has no ticket yet", "Seats kept"]);
+    let download = seller.get(&format!("{form}/subscribers.csv?status=no-ticket")).await;
+    assert_shows(&download, 200, &["Ada,ada@example.com,,,,subscribed,", "row A", "Faust"]);
+
+    let list = format!("{form}/renewals");
+    let subscription = field_value(&page, "subscription");
+    let reserve = [("step", "reserve"), ("subscription", subscription.as_str()), ("date", added.as_str())];
+    assert_shows(&post(&mut seller, &list, &reserve).await, 303, &[]);
+    assert_shows(&post(&mut seller, &list, &reserve).await, 409, &["No seats are kept"]);
+    let replica = &show.house.app.replica;
+    let reservations = read_ledger(replica, |ledger| ledger.reservations(added.parse().unwrap())).unwrap();
+    let tickets = json!([{"performance_id": added, "reservation_id": reservations[0].0}]);
+    let trade = json!({"tender": "cash", "basket": {"sale": {"tickets": tickets}}});
+    clerk.post(&till_path(office, "/trades"), trade).await;
+    wait_until(async || catcher.messages().iter().any(|email| email.text.contains("Faust"))).await;
+    assert_shows(&seller.get(&list).await, 200, &["Has tickets", "count-subscribed\">1<"]);
+
+    let single = hold(&show, &format!("/performances/{added}")).await;
+    show.post("/v1/purchases", &[("prefer", "wait=30")], &purchase(&[&single], "card_ok")).await;
+    let split = ["net-seasons\">$72.00<", "net-singles\">$45.00<"];
+    wait_until(async || {
+        let report = organizer_browser(&show.house).get("/organizer/analytics").await;
+        split.iter().all(|part| body_text(&report).contains(part))
+    })
+    .await;
+    assert_shows(
+        &seller.get("/organizer/analytics.csv").await,
+        200,
+        &["Of which season tickets", ",72.00,45.00\r\n"],
+    );
+    let orders = seller.get(&format!("/organizer/performances/{added}/orders.csv?per=order")).await;
+    assert_eq!(body_text(&orders).lines().filter(|line| line.ends_with(",Fridays")).count(), 1);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_basket_names_the_package_that_is_on_sale_and_cheaper() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let season = Season::new(&show, json!({})).await;
+    season.create(&[]).await;
+    let later = [("name", "Later"), ("price.best.adult", "10"), ("on_sale_from", "2099-01-01T10:00")];
+    assert_shows(&season.save(NEW, &later).await, 303, &[]);
+    let mut guest = Browser::new(&show.house);
+    let mut add_seat = async |play: usize| {
+        add(&mut guest, &format!("/performances/{}", season.plays[play].1), ("quantity", "1")).await.1
+    };
+    assert!(!body_text(&add_seat(0).await).contains("package-saving"));
+    assert_shows(&add_seat(1).await, 200, &["“Fridays”", "would save you $18.00"]);
+    // A series has the same seats on every date.
+    assert!(!body_text(&add_seat(1).await).contains("package-saving"));
     show.close().await;
 }
 

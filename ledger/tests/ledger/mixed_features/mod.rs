@@ -22,6 +22,7 @@
 //! | [`phone_orders`] | separate sequences in which payment links race tills and deadlines |
 //! | [`baskets`] | separate sequences, with their own model, that mix baskets, series, gift cards, passes and a till |
 //! | [`packages`] | likewise, for season tickets and renewals |
+//! | [`added_dates`] | likewise, for a date that a series gains |
 //! | [`till_invoices`] | likewise, for the payments of a basket's separate invoices |
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
@@ -68,6 +69,7 @@
 //! for that order before it compares the adopted books with the discarded ones.
 
 mod abandoned_exchanges;
+mod added_dates;
 mod answers;
 mod bank_transfers;
 mod basket_links;

@@ -3,6 +3,7 @@
 //! Performances 0 to 2 are one season and 3 to 5 the next, each with its own event. Seats 0 to 9 cost 10.00, 20.00 and
 //! 30.00 there, and seats 10 to 19 twice as much. Performance 6 is the first event again.
 
+pub(crate) mod added_dates;
 mod contacts;
 pub(crate) mod remaining_dates;
 mod renewals;

@@ -6,6 +6,7 @@
 //!
 //! `PURCHASE_CELLS=Series/Refund` runs only the cells whose names contain that text.
 
+mod added_date;
 mod changes;
 mod checks;
 mod lookups;
@@ -98,6 +99,7 @@ async fn act(theater: &Theater, purchase: &mut Purchase, cell: Cell) {
         Action::CancelPerformance => changes::cancel_performance(theater, purchase, item).boxed_local(),
         Action::MovePerformance => changes::move_performance(theater, purchase, item).boxed_local(),
         Action::Scan => changes::scan(theater, purchase, item).boxed_local(),
+        Action::AddDate => added_date::add_date(theater, purchase, item).boxed_local(),
         Action::Erase => changes::erase(theater, purchase, item).boxed_local(),
     };
     match (outcome.await, cell.refusal()) {

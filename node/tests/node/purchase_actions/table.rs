@@ -43,9 +43,10 @@ pub(super) enum Action {
     Scan,
     Erase,
     CorrectContact,
+    AddDate,
 }
 
-const ACTIONS: [Action; 16] = [
+const ACTIONS: [Action; 17] = [
     Action::Find,
     Action::View,
     Action::Resend,
@@ -62,6 +63,7 @@ const ACTIONS: [Action; 16] = [
     Action::Scan,
     Action::Erase,
     Action::CorrectContact,
+    Action::AddDate,
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -141,7 +143,7 @@ const fn has_row(kind: OrderKind) -> bool {
 impl Action {
     /// Returns whether the action affects all buyers of a performance, so that it needs performances of its own.
     pub(super) const fn changes_performance(self) -> bool {
-        matches!(self, Self::CancelPerformance | Self::MovePerformance)
+        matches!(self, Self::CancelPerformance | Self::MovePerformance | Self::AddDate)
     }
 }
 
@@ -184,6 +186,8 @@ pub(super) fn cells() -> Vec<Cell> {
     cells.retain(|cell| {
         cell.action != Action::CorrectContact || cell.item + 1 == cell.kind.row().items.len().min(2)
     });
+    // Only a series has fixed dates, and it gains one as a whole.
+    cells.retain(|cell| cell.action != Action::AddDate || (cell.kind == Kind::Series && cell.item == 0));
     for pinned in PINNED {
         if !cells.contains(&pinned) {
             cells.push(pinned);
