@@ -11,7 +11,7 @@ use marquee_state::sales_index::{KeyRange, SalesIndex, Scope, View};
 
 use super::keywords::names_seat;
 use super::name_search::{NameMatch, NameSearch};
-use super::order_search::{Keywords, SeatLabelCache, needs_scan, referenced_orders};
+use super::order_search::{Keywords, SeatLabelCache, needs_scan, orders_of_caller, referenced_orders};
 use super::purchase_rows::PurchaseRows;
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::queries::indexed::Selection;
@@ -182,7 +182,7 @@ impl Listing<'_, '_> {
         let mut candidates = Vec::new();
         let text = &self.query.filter.words;
         let mut orders = referenced_orders(self.index, self.ledger, &selection.venues, text)?;
-        orders.extend(self.ledger.orders(&self.index.orders_by_phone(&selection.venues, text)?)?);
+        orders.extend(orders_of_caller(self.index, self.ledger, &selection.venues, text)?);
         for order in orders {
             let seller = match self.index.scope_of(order.performance)? {
                 Some(scope) => Some(scope.seller),

@@ -17,7 +17,7 @@ pub use super::keywords::Keywords;
 use super::keywords::names_seat;
 use super::name_search::NameSearch;
 use super::purchase_rows::PurchaseRows;
-pub use super::references::referenced_orders;
+pub use super::references::{orders_of_caller, referenced_orders};
 use super::{MAX_SCANNED_ORDERS, SCAN_BATCH_SIZE};
 use crate::replica::Failure;
 

@@ -1,9 +1,12 @@
-//! Finds the booking numbers, document numbers and ids in a text, such as a line of a bank statement.
+//! Finds the booking numbers, document numbers, ids and phone numbers in a text, such as a line of a bank statement.
+
+use std::collections::BTreeSet;
 
 use marquee_ledger::documents::DocumentNumber;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{BookingNumber, FatalError, Order, OrderId, TicketId};
-use marquee_state::sales_index::SalesIndex;
+use marquee_state::sales_index::views::orders::{Recency, split_recency};
+use marquee_state::sales_index::{SalesIndex, Scope};
 
 use super::keywords::Keywords;
 
@@ -11,6 +14,8 @@ use super::keywords::Keywords;
 const WORDS_MAX: usize = 70;
 /// The parts of the longest document number.
 const NUMBER_WORDS_MAX: usize = 5;
+/// A phone number finds its buyers' other orders until it has found this many.
+const CALLER_ORDERS_MAX: usize = 200;
 
 /// Returns the orders at these venues that `text` refers to. Case, hyphens, spaces and other words do not matter. The
 /// result is exact even while the index is incomplete, except for the old number or barcode of an imported order, which
@@ -35,6 +40,37 @@ pub fn referenced_orders(
     orders.sort_unstable();
     orders.dedup();
     ledger.orders(&orders)
+}
+
+/// Returns the orders at these venues that have a phone number of `text`, and the newest orders that the same e-mail
+/// addresses have with the same sellers. An online order stores no phone number, although staff may know it.
+///
+/// # Errors
+/// If reading the state fails.
+pub fn orders_of_caller(
+    index: &SalesIndex,
+    ledger: &Reader<'_>,
+    venues: &[u32],
+    text: &str,
+) -> Result<Vec<Order>, FatalError> {
+    let mut orders = ledger.orders(&index.orders_by_phone(venues, text)?)?;
+    let mut buyers = BTreeSet::new();
+    for order in orders.iter().filter(|order| !order.buyer.email.is_empty()) {
+        buyers.extend(
+            index.scope_of(order.performance)?.map(|scope| (scope.seller, order.buyer.email.to_lowercase())),
+        );
+    }
+    for (seller, email) in buyers {
+        let scopes: Vec<Scope> = venues.iter().map(|venue| Scope::new(*venue, seller)).collect();
+        index.for_each_order_of_buyer(&scopes, &email, &Recency::default(), &mut |position| {
+            let (_placed_at_ms, id) = split_recency(&position);
+            if orders.iter().all(|order| order.id != id) {
+                orders.extend(ledger.order(id)?.filter(|order| order.buyer.email.to_lowercase() == email));
+            }
+            Ok(orders.len() < CALLER_ORDERS_MAX)
+        })?;
+    }
+    Ok(orders)
 }
 
 /// The possible readings of a text.

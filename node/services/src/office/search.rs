@@ -10,8 +10,8 @@ use marquee_cluster::queries::order_list::OrderFilter;
 use marquee_cluster::queries::reservations::ReservationQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{
-    IndexedMatches, Keywords, OrderSearchQuery, START_CURSOR, indexed_matches, needs_scan, referenced_orders,
-    search_orders_with, search_purchases,
+    IndexedMatches, Keywords, OrderSearchQuery, START_CURSOR, indexed_matches, needs_scan, orders_of_caller,
+    referenced_orders, search_orders_with, search_purchases,
 };
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
@@ -65,12 +65,12 @@ pub fn find_by_number(replica: &Replica, office: OfficeId, text: &str) -> Result
     Ok((!orders.is_empty()).then(|| Matches::new(orders, Vec::new())))
 }
 
-/// Returns the orders that have a phone number of `text`. Those with valid tickets come first, the upcoming ones before
+/// Returns the [`orders_of_caller`] for a phone number. Those with valid tickets come first, the upcoming ones before
 /// the past ones.
 pub fn find_by_phone(replica: &Replica, office: OfficeId, text: &str) -> Result<Vec<Order>, Failure> {
     let snapshot = replica.snapshot()?;
-    let ids = snapshot.sales_index()?.orders_by_phone(&[office.venue()], text)?;
-    let mut orders = snapshot.ledger()?.orders(&ids)?;
+    let mut orders =
+        orders_of_caller(&snapshot.sales_index()?, &snapshot.ledger()?, &[office.venue()], text)?;
     orders.retain(is_findable);
     let now_ms = replica.now_ms();
     let catalog = replica.catalog_cache().read();

@@ -94,10 +94,12 @@ async fn a_phone_number_finds_its_order_until_it_is_corrected_or_erased() {
     for phone in ["312 555 0100", "(312) 555-0199 ext. 4"] {
         seller.send_ok("PATCH", &format!("bookings/{id}/customer"), json!({"phone": phone})).await;
     }
+    // This order stores no phone number, but has the same e-mail address.
+    show.book(&show.hold(&[0]).await, "card_ok").await;
     let current = ["020+7946+0018", "%2B1+312+555+0199"];
     let mut staff = organizer_browser(&show.house);
     for number in current {
-        assert_eq!(names(&find(&show, &clerk, number).await["items"]), ["Ada"], "{number}");
+        assert_eq!(names(&find(&show, &clerk, number).await["items"]), ["Ada", "Ada"], "{number}");
         assert_shows(&staff.get(&format!("/organizer/search?q={number}")).await, 200, &[id]);
     }
     assert!(names(&find(&show, &clerk, "3125550100").await["items"]).is_empty());

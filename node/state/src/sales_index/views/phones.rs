@@ -104,6 +104,11 @@ fn phone_numbers(text: &str) -> impl Iterator<Item = String> {
     };
     let text = if text.contains('@') { "" } else { text };
     text.split(move |letter: char| !is_part(letter))
+        .flat_map(move |written| {
+            // A slash separates two numbers, or an area code from the rest.
+            let is_list = written.split('/').all(|part| digits(part).len() > PHONE_DIGITS_MIN);
+            written.split(move |letter: char| is_list && letter == '/')
+        })
         .map(digits)
         .filter(|number| (PHONE_DIGITS_MIN..=PHONE_DIGITS_MAX).contains(&number.len()))
         .take(NUMBERS_PER_TEXT_MAX)
@@ -132,6 +137,7 @@ mod tests {
             ("0171/5550123", "0049 171 555 01 23", true),
             ("0171/5550123", "+49 (0) 171 5550123", true),
             ("home 555 0123, cell 555 0199", "Smith 5550199", true),
+            ("555 0100 / 555 0199", "555 0100", true),
             ("312 555 0199", "212 555 0199", false),
             ("312 555 0199", "0199", false),
             ("312 555 0199", "3125550199@example.org", false),
