@@ -73,7 +73,7 @@ impl LedgerEntry<'_> {
         if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
             order.choice.marketing = None;
             // A customer who adds an e-mail address stays the same person.
-            if !order.buyer.email.is_empty() || order.buyer.name != buyer.name {
+            if is_handed_over && (!order.buyer.email.is_empty() || order.buyer.name != buyer.name) {
                 self.clear_contact(order.id)?;
             }
             self.rotate_card_codes(&order, by.map_or(Initiator::Buyer, Initiator::Account))?;

@@ -32,6 +32,7 @@ use super::purchase_rows::PurchaseRow;
 use super::view_models::Breadcrumb;
 use crate::selling::packages::renewal::status_name;
 use crate::web::error_pages::ProblemView;
+use crate::web::formatting::url_encode;
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 const PAGE_SIZE: usize = 50;
@@ -174,7 +175,9 @@ async fn build_page(
     let contact = records.contact();
     let stored = FormState::from_fields(FormValues::from_pairs(FIELD_NAMES.into_iter().zip(contact.texts())));
     let renewals = records.renewals.iter().map(|(name, renewal)| {
-        (format!("/organizer/packages/{}/renewals", renewal.package), name.clone(), status_name(renewal))
+        let href =
+            format!("/organizer/packages/{}/renewals?q={}", renewal.package, url_encode(&renewal.buyer.name));
+        (href, name.clone(), status_name(renewal))
     });
     let totals = customer.filter(|_customer| order.is_some());
     Ok(CustomerPage {
