@@ -185,7 +185,7 @@ async fn correcting_the_buyer_covers_the_ticked_exchanges() {
     let mut fields = vec![("name", "Bo"), ("email", "bo@example.com"), ("reason", "Typo")];
     let review = Box::pin(staff.submit_once(&form, path, &fields)).await;
     let seen = field_value(&review, "seen");
-    assert_shows(&review, 200, &["exchanged tickets for Proof", id(&exchanged)]);
+    assert_shows(&review, 200, &["Also change the tickets for Proof", id(&exchanged)]);
     fields.extend([("seen", seen.as_str()), ("also", id(&exchanged))]);
     assert_shows(&Box::pin(staff.submit_once(&review, path, &fields)).await, 303, &[]);
 

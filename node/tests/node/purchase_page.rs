@@ -127,7 +127,7 @@ async fn a_link_opens_the_items_that_its_token_entitles_to() {
     assert_shows(&page, 200, &["data-testid=\"order-status\" data-status=\"booked\""]);
     assert_eq!(listed_orders(&page), [medea.id, moved.id, hamlet.id, faust.id]);
     assert_eq!([count(&page, "qr"), count(&page, "series-code"), count(&page, "money")], [4, 2, 1]);
-    assert_shows(&page, 200, &["of your series, except: Faust", "Only for Medea"]);
+    assert_shows(&page, 200, &["in this booking, except: Faust", "Only for Medea"]);
     let pdf = pdf_text(&ada.get(&format!("/bookings/{}/tickets.pdf", hamlet.id)).await);
     assert!(pdf.contains("Medea") && pdf.contains("Faust"), "{pdf}");
 

@@ -36,6 +36,8 @@ const ACTIONS: &[(usize, Action)] = &[
     (2, Model::cancel_ticket),
     (2, Model::refund_remaining),
     (2, Model::change_seat),
+    (2, Model::swap_date),
+    (4, Model::move_subscriber),
     (1, Model::cancel_performance),
     (2, Model::release),
     (1, Model::end_renewals),
@@ -57,7 +59,7 @@ struct Model {
 #[derive(Debug, Default)]
 struct Set {
     lines: Vec<Line>,
-    /// The original seat, in the first season's series.
+    /// The seat in the first season's series, which only a move changes.
     renewable_seat: Option<u32>,
     /// The index of the subscriber who is renewing.
     subscriber: Option<usize>,
@@ -69,6 +71,8 @@ struct Set {
 #[derive(Debug, Clone, Copy)]
 struct Line {
     date: usize,
+    /// The date before any swap.
+    sold_date: usize,
     seat: u32,
     share: i64,
     hold: HoldId,
@@ -101,11 +105,15 @@ fn random_sequences_sell_only_complete_sets_and_keep_subscribers_seats() {
         "RenewalWithdrawn",
         "RenewedSetEnded",
         "Exchanged",
+        "Swapped",
+        "SubscriberMoved",
+        "MoveRefused",
+        "RenewalMoved",
         "MovedWithRenewals",
     ];
     let actions: Vec<Action> =
         ACTIONS.iter().flat_map(|(weight, action)| std::iter::repeat_n(*action, *weight)).collect();
-    let seeds = Seeds { selected: selected_seeds(), known: &[43], search_max: SEARCH_SEQUENCES_MAX };
+    let seeds = Seeds { selected: selected_seeds(), known: &[56], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
         let mut model = Model {
             shop: Shop::with_seasons(),
@@ -139,6 +147,7 @@ impl Set {
         assert_eq!(holds.len(), dates.len());
         let lines = holds.iter().zip(dates).map(|(&hold, &date)| Line {
             date,
+            sold_date: date,
             seat,
             share: SHARES[date % 3],
             hold,
@@ -312,7 +321,7 @@ impl Model {
     /// A series keeps its last performance, so that the subscription lasts.
     fn cancel_ticket(&mut self) -> Option<()> {
         let index = self.pick(|set| set.is_paid && set.has_seats())?;
-        let line = self.sets[index].lines.iter_mut().find(|line| line.has_seat && line.date % 3 != 2)?;
+        let line = self.sets[index].lines.iter_mut().find(|line| line.has_seat && line.sold_date % 3 != 2)?;
         line.has_seat = false;
         assert_eq!(self.shop.cancel(line.order?), 0);
         self.reach("CanceledByBuyer")
@@ -348,6 +357,63 @@ impl Model {
         let order = Some(self.shop.exchange(old.order?, seat_request(old.date, seat)));
         self.sets[index].lines[line] = Line { seat, order, ..old };
         self.reach("Exchanged")
+    }
+
+    /// Staff swap a date for any other that the set lacks. A series keeps its last performance.
+    fn swap_date(&mut self) -> Option<()> {
+        let index = self.pick(|set| set.is_paid && set.has_seats())?;
+        let lines = &self.sets[index].lines;
+        let line = self.rng.usize(..lines.len());
+        let old = Some(lines[line]).filter(|old| old.has_seat && old.sold_date % 3 != 2)?;
+        let date = Some(self.rng.usize(..6)).filter(|date| lines.iter().all(|line| line.date != *date))?;
+        let seat = (0..SEATS).find(|seat| self.is_free(date, *seat))?;
+        let order = Some(self.shop.swap(old.order?, date, seat).unwrap());
+        self.sets[index].lines[line] = Line { date, seat, order, ..old };
+        self.reach("Swapped")
+    }
+
+    /// Moves the dates that were not swapped, and an open renewal unless it is being paid.
+    fn move_subscriber(&mut self) -> Option<()> {
+        let index = self.pick(|set| set.is_paid && set.has_seats() && set.renewable_seat.is_some())?;
+        let seat = self.rng.u32(..SEATS);
+        let set = &self.sets[index];
+        let first = set.placed.as_ref()?.first_order;
+        let moves = |line: &Line| line.has_seat && line.date == line.sold_date && line.seat != seat;
+        let is_open = |known: &Subscriber| {
+            known.link.previous_order == Some(first) && known.status == RenewalStatus::Open
+        };
+        let renewal = self.subscribers.iter().position(is_open).filter(|known| {
+            !self
+                .sets
+                .iter()
+                .any(|set| set.subscriber == Some(*known) && set.awaits_payment() && set.has_seats())
+        });
+        let can_renew = renewal.is_none_or(|known| {
+            self.subscribers[known].seat == seat
+                || self.remaining(3).iter().all(|date| self.is_free(*date, seat))
+        });
+        let is_possible = can_renew
+            && (set.renewable_seat != Some(seat) || set.lines.iter().any(moves))
+            && set.lines.iter().all(|line| !moves(line) || self.is_free(line.date, seat));
+        let result = self.shop.move_subscriber(first, &[seat]);
+        assert_eq!(result.is_ok(), is_possible, "seat {seat}: {result:?}");
+        if !is_possible {
+            return self.reach("MoveRefused");
+        }
+        self.sets[index].renewable_seat = Some(seat);
+        for line in self.sets[index].lines.iter_mut().filter(|line| moves(line)) {
+            line.seat = seat;
+            line.order = Some(self.shop.successor(line.order?));
+        }
+        self.reach("SubscriberMoved");
+        let known = renewal?;
+        let begun = self.sets.iter_mut().filter(|set| set.subscriber == Some(known) && !set.is_paid);
+        begun.for_each(|set| set.set_seats(false));
+        self.subscribers[known].kept_dates.clear();
+        self.subscribers[known].seat = seat;
+        self.subscribers[known].kept_dates =
+            self.remaining(3).into_iter().filter(|date| self.is_free(*date, seat)).collect();
+        self.reach("RenewalMoved")
     }
 
     fn cancel_performance(&mut self) -> Option<()> {

@@ -8,6 +8,7 @@ mod contacts;
 pub(crate) mod remaining_dates;
 mod renewals;
 mod sales;
+mod seat_moves;
 
 use marquee_ledger::basket::PlacedBasket;
 use marquee_ledger::change::SeatStatus;

@@ -27,7 +27,7 @@ pub(crate) fn remaining(order: OrderId) -> RefundCommand {
 }
 
 /// Returns a shop with a subscription for seats 0 and 1, and its orders.
-fn subscription() -> (Shop, Vec<OrderId>) {
+pub(super) fn subscription() -> (Shop, Vec<OrderId>) {
     let mut shop = Shop::with_seasons();
     shop.0.level = levels::WHOLE_PURCHASES;
     shop.0.tells_programs = true;
@@ -52,7 +52,7 @@ fn transfer(shop: &mut Shop, order: OrderId, indices: &[u8], to: Option<Buyer>) 
 }
 
 /// Admits the first ticket shortly before the first performance.
-fn admit(shop: &mut Shop, order: OrderId) {
+pub(super) fn admit(shop: &mut Shop, order: OrderId) {
     shop.0.now_ms = terms(0).starts_at_ms - 60_000;
     let scan = Scan {
         key: 1,

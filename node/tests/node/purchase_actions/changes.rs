@@ -12,7 +12,7 @@ use super::reading::{
 use super::sales::{best_seats, old_barcode};
 use super::table::Payment;
 use super::theater::{Email, PLAYS, Theater};
-use crate::box_office::expect_str;
+use crate::box_office::{expect_str, till_path};
 use crate::organizer::poll_page;
 use crate::pages::body_text;
 use crate::transactional_email::first_link;
@@ -159,8 +159,24 @@ async fn accept_transfer(
 
 /// Staff exchange one item for a later performance of its event, at the same price.
 pub(super) async fn exchange(theater: &Theater, purchase: &mut Purchase, item: usize) -> Result<(), Refusal> {
+    exchange_for(theater, purchase, item, None).await
+}
+
+/// Like [`exchange`], for another play. A clerk swaps what was paid in cash.
+pub(super) async fn swap(theater: &Theater, purchase: &mut Purchase, item: usize) -> Result<(), Refusal> {
+    exchange_for(theater, purchase, item, Some(PLAYS[2].title)).await
+}
+
+async fn exchange_for(
+    theater: &Theater,
+    purchase: &mut Purchase,
+    item: usize,
+    other_play: Option<&'static str>,
+) -> Result<(), Refusal> {
     let old = purchase.items[item].clone();
-    let later = theater.schedule(if old.day.is_some() { old.title } else { PLAYS[0].title }).await;
+    let play = if old.day.is_some() { old.title } else { PLAYS[0].title };
+    let title = other_play.unwrap_or(play);
+    let later = theater.schedule_at_price_of(title, play).await;
     let path = format!("bookings/{}/exchanges", old.order);
     let request = json!({"performance_id": later.id, "selection": best_seats()});
     if purchase.payment == Payment::Invoice {
@@ -168,14 +184,29 @@ pub(super) async fn exchange(theater: &Theater, purchase: &mut Purchase, item: u
             panic!("the tickets of an unpaid invoice were exchanged")
         };
         assert_has(&reason, &["paid"]);
+        assert!(
+            texts(&open(&mut theater.staff_browser(), &old.staff_path()).await?, "exchange-link").is_empty()
+        );
         pay_invoices(theater, purchase).await;
     }
-    let hold = accepted(theater.seller.send("POST", &path, request).await)?.json();
-    let checkout = json!({"hold_id": hold["id"], "hold_token": hold["token"]});
-    let booking = theater.seller.anonymous().post("bookings", checkout).await;
+    if other_play.is_some() && old.day.is_some() {
+        let form = open(&mut theater.staff_browser(), &format!("{}/exchange", old.staff_path())).await?;
+        assert_has(&texts(&form, "exchange-other-events").concat(), &[title]);
+    }
+    let booking = if other_play.is_some() && old.day.is_some() && purchase.payment == Payment::Cash {
+        let back = json!({"booking_id": old.order, "reason": "Seen it"});
+        let trade = json!({"is_exchange": true, "sale": request, "return": back, "tender": "cash"});
+        let mut receipt = theater.clerk.post(&till_path(theater.office, "/trades"), trade).await;
+        assert_eq!(receipt["amount"], 0);
+        receipt["booking"].take()
+    } else {
+        let hold = accepted(theater.seller.send("POST", &path, request).await)?.json();
+        let checkout = json!({"hold_id": hold["id"], "hold_token": hold["token"]});
+        theater.seller.anonymous().post("bookings", checkout).await
+    };
 
     let order = expect_str(&booking["id"]).parse().unwrap();
-    let mut new = Item { order, performance: later.id, day: Some(later.day), ..old.clone() };
+    let mut new = Item { order, title, performance: later.id, day: Some(later.day), ..old.clone() };
     new.load_tickets(theater).await;
     let email = theater.one_email(&purchase.buyer().email).await;
     names_only(&email, purchase, &new);
@@ -187,7 +218,7 @@ pub(super) async fn exchange(theater: &Theater, purchase: &mut Purchase, item: u
 }
 
 /// Records a payment without an amount for each invoice, which must pay only that invoice.
-async fn pay_invoices(theater: &Theater, purchase: &mut Purchase) {
+pub(super) async fn pay_invoices(theater: &Theater, purchase: &mut Purchase) {
     for item in &purchase.items {
         assert_eq!(
             item.booking(theater).await["amount_due"]["amount"],

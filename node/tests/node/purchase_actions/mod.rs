@@ -13,6 +13,7 @@ mod lookups;
 mod purchase;
 mod reading;
 mod sales;
+mod seat_move;
 mod table;
 mod theater;
 
@@ -28,12 +29,23 @@ use self::table::{Action, Cell, KINDS, Kind};
 use self::theater::Theater;
 
 #[tokio::test]
-async fn every_action_on_every_kind_of_purchase() {
-    let theater = Box::pin(Theater::open()).await;
+async fn every_action_on_every_kind_of_season_ticket() {
+    Box::pin(run_table(true)).await;
+}
+
+#[tokio::test]
+async fn every_action_on_every_other_kind_of_purchase() {
+    Box::pin(run_table(false)).await;
+}
+
+/// Runs the rows of packages, or all others. One test for both would come close to the limit on a test's CPU time.
+async fn run_table(of_packages: bool) {
     let filter = std::env::var("PURCHASE_CELLS").unwrap_or_default();
     let mut cells = table::cells();
     cells.retain(|cell| cell.name().contains(&filter));
     assert!(!cells.is_empty(), "no cell's name contains {filter:?}");
+    cells.retain(|cell| cell.kind.row().items[0].is_in_package() == of_packages);
+    let theater = Box::pin(Theater::open()).await;
 
     let mut failures = Failures::default();
     for kind in KINDS {
@@ -93,6 +105,8 @@ async fn act(theater: &Theater, purchase: &mut Purchase, cell: Cell) {
         Action::TransferByBuyer => changes::transfer_by_buyer(theater, purchase, item).boxed_local(),
         Action::TransferByStaff => changes::transfer_by_staff(theater, purchase, item).boxed_local(),
         Action::Exchange => changes::exchange(theater, purchase, item).boxed_local(),
+        Action::Swap => changes::swap(theater, purchase, item).boxed_local(),
+        Action::MoveSeats => seat_move::move_seats(theater, purchase, item).boxed_local(),
         Action::RefundItem => changes::refund_item(theater, purchase, item).boxed_local(),
         Action::RefundRemaining => changes::refund_remaining(theater, purchase, item).boxed_local(),
         Action::CreditRemaining => changes::credit_remaining(theater, purchase, item).boxed_local(),

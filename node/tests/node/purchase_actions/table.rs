@@ -44,9 +44,11 @@ pub(super) enum Action {
     Erase,
     CorrectContact,
     AddDate,
+    Swap,
+    MoveSeats,
 }
 
-const ACTIONS: [Action; 17] = [
+const ACTIONS: [Action; 19] = [
     Action::Find,
     Action::View,
     Action::Resend,
@@ -64,6 +66,8 @@ const ACTIONS: [Action; 17] = [
     Action::Erase,
     Action::CorrectContact,
     Action::AddDate,
+    Action::Swap,
+    Action::MoveSeats,
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -109,6 +113,7 @@ impl Kind {
                     (Action::TransferByBuyer, "We cannot show you this ticket"),
                     (Action::TransferByStaff, "cannot be transferred"),
                     (Action::Exchange, "not possible"),
+                    (Action::Swap, "not possible"),
                     (Action::RefundRemaining, "no remaining date"),
                     (Action::CreditRemaining, "no remaining date"),
                     (Action::CancelPerformance, "Not found"),
@@ -158,7 +163,10 @@ pub(super) struct Cell {
 }
 
 /// Cells whose outcome depends on the payment method. They run even if the rotation misses them.
-const PINNED: [Cell; 7] = [
+const PINNED: [Cell; 10] = [
+    Cell { kind: Kind::Series, action: Action::Swap, item: 1, payment: Payment::Cash },
+    Cell { kind: Kind::Series, action: Action::MoveSeats, item: 1, payment: Payment::Cash },
+    Cell { kind: Kind::Series, action: Action::MoveSeats, item: 1, payment: Payment::Invoice },
     Cell { kind: Kind::Series, action: Action::CancelPerformance, item: 1, payment: Payment::Cash },
     Cell { kind: Kind::Series, action: Action::RefundRemaining, item: 1, payment: Payment::Online },
     Cell { kind: Kind::Basket, action: Action::RefundItem, item: 1, payment: Payment::Invoice },
@@ -182,9 +190,10 @@ pub(super) fn cells() -> Vec<Cell> {
             payment,
         }));
     }
-    // The action treats all items alike.
+    // These actions treat all items alike.
     cells.retain(|cell| {
-        cell.action != Action::CorrectContact || cell.item + 1 == cell.kind.row().items.len().min(2)
+        !matches!(cell.action, Action::CorrectContact | Action::Swap | Action::MoveSeats)
+            || cell.item + 1 == cell.kind.row().items.len().min(2)
     });
     // Only a series has fixed dates, and it gains one as a whole.
     cells.retain(|cell| cell.action != Action::AddDate || (cell.kind == Kind::Series && cell.item == 0));
@@ -204,6 +213,9 @@ impl Cell {
 
     /// Returns a part of the expected refusal, or `None` if the action applies.
     pub(super) fn refusal(self) -> Option<&'static str> {
+        if self.action == Action::MoveSeats && self.kind != Kind::Series {
+            return Some("no series tickets");
+        }
         let mut refused = self.kind.row().refused.iter();
         refused.find(|(action, _reason)| *action == self.action).map(|(_action, reason)| *reason)
     }

@@ -126,11 +126,17 @@ impl Theater {
 
     /// Schedules one of the [`PLAYS`] after all other performances.
     pub(super) async fn schedule(&self, title: &str) -> Performance {
+        self.schedule_at_price_of(title, title).await
+    }
+
+    /// Like [`schedule`](Self::schedule), with the single price of the play `other`.
+    pub(super) async fn schedule_at_price_of(&self, title: &str, other: &str) -> Performance {
+        let price = PLAYS.iter().find(|play| play.title == other).unwrap().price;
         let play = PLAYS.iter().position(|play| play.title == title).unwrap();
         let day = self.next_day();
         let fields = json!({
             "event_id": self.events[play], "hall_id": self.hall, "starts_at": format!("{day}T19:30"),
-            "prices": [{"category": "best", "amount": PLAYS[play].price}, {"category": "floor", "amount": 900}],
+            "prices": [{"category": "best", "amount": price}, {"category": "floor", "amount": 900}],
         });
         let path = add_performance(&self.show, &fields).await;
         Performance { id: path.trim_start_matches("/performances/").to_owned(), day }
