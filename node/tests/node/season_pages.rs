@@ -403,6 +403,17 @@ async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
     clerk.post(&till_path(office, "/trades"), trade).await;
     wait_until(async || catcher.messages().iter().any(|email| email.text.contains("Faust"))).await;
     assert_shows(&seller.get(&list).await, 200, &["Has tickets", "count-subscribed\">1<"]);
+    let booking = guest.get(&format!("/bookings/{subscription}")).await;
+    assert_shows(&booking, 200, &["Faust", "This date was added to your series"]);
+    let order = format!("/organizer/orders/{subscription}");
+    let review = seller.get(&format!("{order}/refund?what=remaining&review=yes")).await;
+    assert_shows(&review, 200, &["The tickets for Faust", "stay valid"]);
+    let change = [("name", "Bo"), ("email", "bo@example.com"), ("reason", "Handed over")];
+    assert_shows(
+        &post(&mut seller, &format!("{order}/buyer"), &change).await,
+        200,
+        &["Also change the tickets for Faust"],
+    );
 
     let single = hold(&show, &format!("/performances/{added}")).await;
     show.post("/v1/purchases", &[("prefer", "wait=30")], &purchase(&[&single], "card_ok")).await;

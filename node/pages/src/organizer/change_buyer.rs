@@ -25,6 +25,7 @@ use super::access::OrganizerContext;
 use super::form::{FormValues, first_pointer_segment};
 use super::form_state::FormState;
 use super::view_models::Breadcrumb;
+use crate::selling::packages::added_date_bookings;
 
 #[derive(Template)]
 #[template(path = "organizer/buyer.html")]
@@ -151,12 +152,16 @@ fn booked_orders_of_buyer(organizer: &OrganizerContext, order: &Order) -> Result
     Ok(orders)
 }
 
-/// Returns the same buyer's later exchanges, oldest first. The ledger changes each of them separately.
+/// Returns the same buyer's later exchanges, oldest first, and then their added dates. The ledger changes each of them separately.
 fn later_exchanges(organizer: &OrganizerContext, order: &Order) -> Result<Vec<OrderId>, Problem> {
     let mut orders = booked_orders_of_buyer(organizer, order)?;
     orders.retain(|other| {
         order.status == OrderStatus::Booked && other.id > order.id && !order.changes_buyer_of(other)
     });
+    let added = added_date_bookings(&organizer.page_context, order)?.into_iter().map(|(added, _date)| added);
+    orders.extend(added.filter(|added| {
+        added.status == OrderStatus::Booked && added.buyer.email.eq_ignore_ascii_case(&order.buyer.email)
+    }));
     Ok(orders.iter().map(|other| other.id).collect())
 }
 
@@ -233,6 +238,9 @@ fn build_review(
         }
     }
     affected.extend(renewals);
+    for (added, date) in added_date_bookings(&organizer.page_context, order)? {
+        exchanged.extend(later.contains(&added.id).then(|| (added.id.to_string(), date)));
+    }
     Ok(BuyerChangeReview {
         before: format_buyer(&order.buyer),
         after: format_buyer(buyer),

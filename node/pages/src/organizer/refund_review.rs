@@ -11,6 +11,7 @@ use marquee_services::office::{office_level, read_ledger};
 
 use super::access::OrganizerContext;
 use super::refunds::{ItemCheckbox, RefundSelection, ticket_id};
+use crate::selling::packages::added_date_bookings;
 
 /// The refund awaiting confirmation.
 pub(super) struct RefundReview {
@@ -88,6 +89,9 @@ impl RefundReview {
         let sale = read_ledger(replica, |ledger| ledger.order_extension(item.order.id))?.package;
         if sale.is_some_and(|sale| sale.is_series) {
             self.add_note(localizer.with("org-refund-ends-subscription", "name", name));
+        }
+        for (_order, date) in added_date_bookings(&organizer.page_context, &item.order)? {
+            self.add_note(localizer.with("season-added-stays", "item", &date));
         }
         for (series, renewal) in read_ledger(replica, |ledger| ledger.next_renewals(item.order.id))? {
             let name = &series.definition.name;

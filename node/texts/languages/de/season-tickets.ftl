@@ -161,3 +161,6 @@ subscribers-date-booked = Hat Tickets
 subscribers-date-released = Freigegeben
 subscribers-reserve = An der Kasse verkaufen
 subscribers-give = Kostenlos ausstellen
+season-added-words = Dieser Termin kam zu Ihrer Reihe hinzu. Seine Tickets sind eine eigene Buchung mit eigenen Codes.
+season-added-open = Diese Tickets öffnen
+season-added-stays = Die Tickets für { $item } sind ein eigener Kauf und bleiben gültig, bis Sie sie erstatten.

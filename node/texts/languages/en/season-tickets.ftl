@@ -161,3 +161,6 @@ subscribers-date-booked = Has tickets
 subscribers-date-released = Released
 subscribers-reserve = Sell at the till
 subscribers-give = Give for free
+season-added-words = This date was added to your series. Its tickets are a separate booking, with their own codes.
+season-added-open = Open these tickets
+season-added-stays = The tickets for { $item } are a separate purchase, and stay valid until you refund them.

@@ -161,3 +161,6 @@ subscribers-date-booked = Tiene entradas
 subscribers-date-released = Liberado
 subscribers-reserve = Vender en la taquilla
 subscribers-give = Emitir gratis
+season-added-words = Esta fecha se añadió a su serie. Sus entradas son una reserva aparte, con sus propios códigos.
+season-added-open = Abrir estas entradas
+season-added-stays = Las entradas para { $item } son una compra aparte y siguen siendo válidas hasta que las reembolse.

@@ -23,8 +23,10 @@ use crate::selling::basket::{checkout_path, format_holds};
 use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
 use crate::selling::documents::DocumentsSection;
+use crate::selling::packages::added_date_bookings;
 use crate::selling::payment_notices::{
-    PaymentNotice, build_balance_notices, build_credit_notices, build_extras_notice, build_payment_notice,
+    NextStepLink, PaymentNotice, build_balance_notices, build_credit_notices, build_extras_notice,
+    build_payment_notice,
 };
 use crate::selling::wallets::{self, WalletButton};
 use crate::web::error_pages::ProblemView;
@@ -98,6 +100,10 @@ impl BookingPage {
         let (ended, current) = items.into_iter().partition(|item| item.has_ended);
         let together = checkout_orders(page_context, order)?;
         let retry_path = retry_path(page_context, &together)?;
+        let mut notices = build_notices(page_context, &purchase, viewed, retry_path.as_deref(), arrival)?;
+        if role == OrderRole::Buyer {
+            notices.extend(added_date_notices(page_context, order)?);
+        }
         Ok(Self {
             frame: page_context.event_layout(NavItem::Bookings, &leading.performance.event),
             id: order.id.to_string(),
@@ -120,7 +126,7 @@ impl BookingPage {
                     .any(|other| details.item(other.id).is_none() && other.valid_tickets().next().is_some()),
             hold: format_holds(&together.iter().map(|order| order.hold).collect::<Vec<_>>()),
             hold_is_open: retry_path.is_some(),
-            notices: build_notices(page_context, &purchase, viewed, retry_path.as_deref(), arrival)?,
+            notices,
             bank_transfer: BankTransferSection::for_order(page_context, order, role, &viewed.performance),
             goes_on: arrival == NavigationSource::Onward,
             is_pending: details.items.iter().any(|item| has_own_page(&item.order) && is_pending(&item.order)),
@@ -188,6 +194,26 @@ fn build_notices(
     notices.extend(build_balance_notices(texts, &orders, invoiced, viewed.order.currency));
     notices.extend(build_extras_notice(texts, &extras));
     Ok(notices)
+}
+
+/// Links a subscriber's own bookings for the dates that their series gained.
+fn added_date_notices(page_context: &PageContext, order: &Order) -> Result<Vec<PaymentNotice>, Problem> {
+    let texts = page_context.texts();
+    let mut bookings = added_date_bookings(page_context, order)?;
+    bookings.retain(|(added, _date)| {
+        !added.buyer.email.is_empty() && added.buyer.email.eq_ignore_ascii_case(&order.buyer.email)
+    });
+    let notices = bookings.into_iter().map(|(added, date)| PaymentNotice {
+        kind: "",
+        title: date.into(),
+        words: texts.t("season-added-words").into_owned(),
+        link: Some(NextStepLink {
+            href: format!("/bookings/{}?key={}", added.id, guest_tokens::encode(added.secret)),
+            name: texts.t("season-added-open"),
+        }),
+        card_code: None,
+    });
+    Ok(notices.collect())
 }
 
 /// Returns the path of the checkout at which the buyer can pay again for declined `orders`.

@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 
 use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::{App, Problem};
-use marquee_ledger::PackageId;
 use marquee_ledger::packages::{PackageKind, PackageOffer};
 use marquee_ledger::pricing::{FeeScope, SaleKind};
+use marquee_ledger::{Order, PackageId};
+use marquee_services::office::read_ledger;
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_texts::Texts;
 
@@ -52,6 +53,23 @@ impl ShopPackage {
     pub(crate) fn program(&self, texts: Texts) -> Vec<String> {
         self.dates.iter().map(|date| describe_performance(texts, date, 0)).collect()
     }
+}
+
+/// Returns the separate bookings that the subscription of `order` has for added dates, each with its performance.
+pub(crate) fn added_date_bookings(
+    page_context: &PageContext,
+    order: &Order,
+) -> Result<Vec<(Order, String)>, Problem> {
+    let app = &page_context.app;
+    if !order.is_package() {
+        return Ok(Vec::new());
+    }
+    let orders = read_ledger(&app.replica, |ledger| ledger.added_date_orders(order))?;
+    let described = orders.into_iter().filter_map(|added| {
+        let details = app.selling.performance_details_or_draft(added.performance)?;
+        Some((added, describe_performance(page_context.texts(), &details, app.now_ms())))
+    });
+    Ok(described.collect())
 }
 
 /// Returns the number of events that the price of a choose-your-own package covers, or `None` for a series.
