@@ -109,7 +109,10 @@ async fn every_booking_opens_the_whole_purchase() {
     for path in ["/organizer/orders", "/organizer/search?q=ada", &customer, "/support?q=ada"] {
         let browser = if path.starts_with("/support") { &mut agent } else { &mut seller };
         let page = browser.get(path).await;
-        assert_eq!(body_text(&page).matches("Fridays").count(), 2, "{path}: {}", body_text(&page));
+        // A customer's page has one list of season tickets and one of purchases.
+        for list in body_text(&page).split("data-testid=\"purchases\"") {
+            assert_eq!(list.matches("Fridays").count(), 2, "{path}: {list}");
+        }
         assert_shows(&page, 200, &["Season ticket · 2 dates · 1 canceled", &format!("/orders/{current}\"")]);
     }
     for (root, browser) in [("/organizer", &mut seller), ("/support", &mut agent)] {
