@@ -110,7 +110,9 @@ async fn expired_cards_are_listed_exported_extended_and_written_off() {
     let export = staff.get(&format!("{cards}.csv?status=expired")).await;
     let text = body_text(&export);
     assert!(
-        text.lines().count() == 3 && text.contains(",7.00,0.00,USD,") && !text.contains("2XPA"),
+        text.lines().count() == 3
+            && text.contains(",2020-01-01T23:59,7.00,0.00,USD,")
+            && !text.contains("2XPA"),
         "{text}"
     );
 

@@ -143,6 +143,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-gift-cards", path: () => "/organizer/gift-cards" },
   { name: "organizer-gift-card", path: async (world) => `/organizer/gift-cards/${await world.issuedCard(world.venue)}` },
   { name: "organizer-gift-card-new", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/new` },
+  { name: "organizer-gift-card-write-off", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/write-off` },
   { name: "organizer-gift-card-import", path: ({ venue }) => `/organizer/venues/${venue}/gift-cards/import` },
   { name: "organizer-packages", path: () => "/organizer/packages" },
   { name: "organizer-package-new", path: () => "/organizer/packages/new" },

@@ -35,7 +35,7 @@ const EXPORT: Spreadsheet = Spreadsheet {
         "origin",
         "status",
         "issued_at",
-        "expires_at",
+        "valid_until",
         "balance",
         "reserved",
         "currency",
@@ -187,14 +187,15 @@ async fn next_batch(export: Option<Export>) -> Result<Option<(Vec<Row>, Option<E
 
 fn export_row(state: &CardState, zone: &TimeZone) -> Row {
     let card = &state.card;
-    let time = |at_ms: u64| Cell::LocalTime(at_ms, zone.clone());
+    // Only whole minutes are written without an offset, which spreadsheet programs cannot read.
+    let time = |at_ms: u64| Cell::LocalTime(at_ms - at_ms % 60_000, zone.clone());
     vec![
         Cell::Text(card.id.to_string()),
         Cell::text(card.suffix()),
         Cell::text(card.origin.name()),
         Cell::text(state.status.name()),
         time(card.id.millis()),
-        card.expires_at_ms.map_or(Cell::Empty, time),
+        card.expires_at_ms.map_or(Cell::Empty, |at_ms| time(at_ms.saturating_sub(1))),
         Cell::Money(card.balance, card.currency),
         Cell::Money(card.balance - state.available, card.currency),
         Cell::text(card.currency.code()),
