@@ -120,6 +120,7 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     }
     let mut sale = best_seats_sale(on_sale.performance, 1);
     sale["name"] = json!("Jörg Müller");
+    sale["contact"] = json!({"phone": "0171 5550123"});
     let trade = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
     let booking = &trade["booking"];
 
@@ -135,6 +136,8 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     }
     let found = clerk.get(&format!("offices/{office}/bookings?all_performances=true&q=Jorg+Miller")).await;
     assert_eq!(found["similar"][0]["id"], booking["id"]);
+    let known = clerk.get(&format!("offices/{office}/customers?q=Jorg+Miller")).await;
+    assert_eq!(known["items"][0]["contact"]["phone"], "0171 5550123");
     trio.close().await;
 }
 
