@@ -434,6 +434,34 @@ async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
 }
 
 #[tokio::test]
+async fn staff_give_an_added_date_to_all_subscribers_once() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let mut season = Season::new(&show, json!({})).await;
+    let package = season.create(&[]).await;
+    let (office, _api, clerk) = open_till(&show).await;
+    let dates =
+        json!([{"performance_id": season.plays[0].1, "selection": {"best_available": {"quantity": 1}}}]);
+    let sale =
+        json!({"packages": [{"package_id": package.trim_start_matches("/packages/"), "dates": dates}]});
+    for _nameless in 0..2 {
+        clerk.post(&till_path(office, "/trades"), json!({"tender": "cash", "basket": {"sale": sale}})).await;
+    }
+    let added = Box::pin(add_play(&show, "Faust", 3, json!({}))).await.replace("/performances/", "");
+    let event = show.house.app.selling.performance(added.parse().unwrap()).unwrap().event;
+    season.plays.insert(1, (event.to_string(), added.clone()));
+    let form = format!("/organizer{package}");
+    let digest = field_value(&season.save(&form, &[]).await, "confirmed_warnings");
+    season.save(&form, &[("confirmed_warnings", &digest)]).await;
+    assert_eq!(season.seats().await.matches('k').count(), 2);
+    let mut seller = organizer_browser(&show.house);
+    let given =
+        post(&mut seller, &format!("{form}/renewals"), &[("step", "give-all"), ("date", &added)]).await;
+    assert_shows(&seller.follow(&given).await, 200, &["No name", "Has tickets"]);
+    assert_eq!(season.seats().await.replace('f', ""), "bb");
+    show.close().await;
+}
+
+#[tokio::test]
 async fn a_basket_names_the_package_that_is_on_sale_and_cheaper() {
     let show = Box::pin(SalesFixture::open()).await;
     let season = Season::new(&show, json!({})).await;
@@ -441,13 +469,13 @@ async fn a_basket_names_the_package_that_is_on_sale_and_cheaper() {
     let later = [("name", "Later"), ("price.best.adult", "10"), ("on_sale_from", "2099-01-01T10:00")];
     assert_shows(&season.save(NEW, &later).await, 303, &[]);
     let mut guest = Browser::new(&show.house);
-    let mut add_seat = async |play: usize| {
-        add(&mut guest, &format!("/performances/{}", season.plays[play].1), ("quantity", "1")).await.1
+    let mut add_seat = async |play: usize, quantity: &str| {
+        add(&mut guest, &format!("/performances/{}", season.plays[play].1), ("quantity", quantity)).await.1
     };
-    assert!(!body_text(&add_seat(0).await).contains("package-saving"));
-    assert_shows(&add_seat(1).await, 200, &["“Fridays”", "would save you $18.00"]);
+    assert!(!body_text(&add_seat(0, "1").await).contains("package-saving"));
+    assert_shows(&add_seat(1, "1").await, 200, &["“Fridays”", "would save you $18.00"]);
     // A series has the same seats on every date.
-    assert!(!body_text(&add_seat(1).await).contains("package-saving"));
+    assert!(!body_text(&add_seat(1, "2").await).contains("package-saving"));
     show.close().await;
 }
 

@@ -162,7 +162,7 @@ export const SCENES = [
   {
     name: "renewals", as: "organizer",
     open: async (page, { node }) => page.goto(`/organizer/packages/${(await openRenewals(node)).series}/renewals`),
-    shows: ["Send invitations", "Import subscribers", "Seat conflicts", "Release all remaining seats now"],
+    shows: ["Send invitations", "Import subscribers", "Seat conflicts", "Release all unrenewed seats now"],
     crop: ["[data-testid=renewals]"],
   },
   {

@@ -221,7 +221,8 @@ impl PackageForm {
         let mut state = FormState::from_submission(posted);
         let definition = self.parse(&mut state);
         if state.faulty.is_empty() && state.confirm_warnings(self.describe_date_change(&definition)?) {
-            let keeps_seats = definition.renewal.is_some() || self.adds_date_for_subscribers(&definition);
+            // A repeated submission no longer differs from the stored dates, but must lead to the same page.
+            let keeps_seats = definition.renewal.is_some() || state.fields.contains("confirmed_warnings");
             let id = self.stored.as_ref().map(|package| package.id);
             let saved = packages::save_package(
                 &self.organizer.page_context.context(),
@@ -239,19 +240,13 @@ impl PackageForm {
         self.organizer.show_rejected_form(&state, &self.build_page(&state))
     }
 
-    fn adds_date_for_subscribers(&self, definition: &PackageDefinition) -> bool {
-        self.stored.as_ref().is_some_and(|package| {
-            let is_new = |id| !package.definition.performances.contains(id);
-            package.is_series() && !self.can_delete && definition.performances.iter().any(is_new)
-        })
-    }
-
     /// States the prices that a stored series would have with other dates, because they need not be the typed ones.
     fn describe_date_change(&self, definition: &PackageDefinition) -> Result<Vec<String>, Problem> {
         let dates = |known: &PackageDefinition| known.performances.iter().copied().collect::<BTreeSet<_>>();
         let changed =
             self.stored.clone().filter(|old| old.is_series() && dates(&old.definition) != dates(definition));
         let Some(package) = changed else { return Ok(Vec::new()) };
+        let gains_date = !dates(definition).is_subset(&dates(&package.definition));
         let localizer = &self.organizer.localizer;
         let replica = &self.organizer.page_context.app.replica;
         let level = office_level(replica, OfficeId::for_venue(package.id.partition()));
@@ -279,7 +274,7 @@ impl PackageForm {
             let category = category.map_or(&price.category, |category| &category.name);
             messages.push(format!("{category}, {}: {words}", localizer.concession_label(&price.ticket_type)));
         }
-        messages.extend(self.adds_date_for_subscribers(definition).then(|| localizer.t("season-date-added")));
+        messages.extend((gains_date && !self.can_delete).then(|| localizer.t("season-date-added")));
         Ok(messages)
     }
 

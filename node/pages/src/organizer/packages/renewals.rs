@@ -146,6 +146,7 @@ pub(crate) async fn submit_action(
         "give" | "reserve" => {
             packages::take_added_date(&context, key, id, subscription?, date?, action == "give").await?
         }
+        "give-all" => packages::give_added_date(&context, id, date?).await?,
         "release-seats" => packages::release_added_date(&context, id, Some(subscription?), date?).await?,
         "release-date" => packages::release_added_date(&context, id, None, date?).await?,
         "invite" => packages::invite_subscribers(&context, id).await?,
@@ -163,7 +164,11 @@ pub(crate) async fn submit_action(
         _other => return Err(Problem::invalid("/step", "must be the value of one of the page's buttons")),
     }
     let filter =
-        if posted.form.get("date").is_empty() || action == "release-date" { "" } else { "&status=no-ticket" };
+        if posted.form.get("date").is_empty() || ["release-date", "give-all"].contains(&action.as_str()) {
+            ""
+        } else {
+            "&status=no-ticket"
+        };
     Ok(redirect_to(&format!("{LIST_PATH}/{id}/renewals?done={action}{filter}")))
 }
 

@@ -1,7 +1,9 @@
 //! Listing subscriptions, and their seats on the dates that a series gained.
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::packages::{ActiveSubscription, AddedDateRequest, PackageAction, RENEWALS_PER_STEP};
+use marquee_ledger::packages::{
+    ActiveSubscription, AddedDateRequest, AddedDateStatus, PackageAction, RENEWALS_PER_STEP,
+};
 use marquee_ledger::{OrderId, PackageId, PerformanceId, RequestKey};
 use marquee_state::organizations::{Capability, Permission};
 
@@ -9,6 +11,9 @@ use super::{authorize_package, submit};
 use crate::office::read_ledger;
 use crate::selling::use_cases::random_secret;
 use crate::{Problem, RequestContext};
+
+/// Maximum number of subscribers to whom one request gives tickets.
+const GIFTS_MAX: usize = 200;
 
 /// Returns all active subscriptions of a package to its seller's staff. Runs on the venue's leader.
 ///
@@ -49,6 +54,27 @@ pub async fn take_added_date(
     let mut request = AddedDateRequest::new(subscription, performance, random_secret());
     request.comp_by = is_free.then_some(context.account()?.account);
     submit(context.replica(), key, id, PackageAction::TakeAddedDate(request)).await.map(drop)
+}
+
+/// Gives an added date to up to 200 subscribers whose seats are all kept on it. Repeating the call continues.
+///
+/// # Errors
+/// As for [`take_added_date`]. The earlier subscribers keep their tickets.
+#[compile_once]
+pub async fn give_added_date(
+    context: &RequestContext,
+    id: PackageId,
+    performance: PerformanceId,
+) -> Result<(), Problem> {
+    authorize_package(context, Permission::EditOrders, id).await?;
+    let mut subscriptions = list_subscriptions(context, id).await?;
+    let kept = (performance, AddedDateStatus::Kept(Vec::new()));
+    subscriptions.retain(|subscription| subscription.added_dates.contains(&kept));
+    subscriptions.truncate(GIFTS_MAX);
+    for subscription in subscriptions {
+        take_added_date(context, None, id, subscription.first_order, performance, true).await?;
+    }
+    Ok(())
 }
 
 /// Puts the seats that one subscription or all of them have on an added date on sale.
