@@ -48,6 +48,7 @@ pub(super) struct ItemSection {
     /// The buyer's cancellation deadline, if the buyer has tickets that they may cancel.
     pub(super) cancel_until: Option<FormattedTime>,
     pub(super) breakdown: OrderLinesView,
+    /// States the refundable amount, or why there is none.
     pub(super) refundable: String,
     /// The message key of the link to the refund form. `None` if there is nothing to refund or cancel.
     pub(super) refund_key: Option<&'static str>,
@@ -69,6 +70,8 @@ pub(super) struct TicketRow {
     pub(super) whose: Option<String>,
     /// The gift card or pass that was sold as this ticket.
     pub(super) card: Option<CardView>,
+    /// The message key of the reason why that card cannot be refunded.
+    refund_obstacle: Option<&'static str>,
 }
 
 /// Returns whether a purchase has several items, and a valid one has not started.
@@ -121,6 +124,8 @@ impl ItemSection {
         })?;
         let view = page_context.app.selling.purchase_view(order)?;
         let tickets = ticket_rows(organizer, item, &attendance)?;
+        let valid = tickets.iter().filter(|ticket| ticket.status.key == "valid");
+        let obstacle = valid.map(|ticket| ticket.refund_obstacle).reduce(Option::and).flatten();
         let seats: Vec<String> = tickets.iter().map(|ticket| ticket.place.clone()).collect();
         // The deadline of a season ticket is one for exchanges.
         let can_buyer_cancel = !item.kind.is_in_package()
@@ -152,14 +157,16 @@ impl ItemSection {
             cancel_until: can_buyer_cancel
                 .then(|| localizer.format_time(order.cancel_until_ms, &details.zone)),
             breakdown: OrderLinesView::new(localizer, &view, &seats),
-            refundable: money(view.max_refund(&[])),
-            refund_key: (can_refund(&view) && organizer.grant.has(Permission::Refund)).then(|| {
-                match (has_several_products(purchase), item.date.is_some()) {
+            refundable: match obstacle {
+                Some(key) => localizer.t(key),
+                None => localizer.with("org-refundable", "amount", &money(view.max_refund(&[]))),
+            },
+            refund_key: (can_refund(&view) && obstacle.is_none() && organizer.grant.has(Permission::Refund))
+                .then(|| match (has_several_products(purchase), item.date.is_some()) {
                     (false, _) => "org-refund",
                     (true, true) => "org-purchase-refund-date",
                     (true, false) => "org-purchase-refund-cards",
-                }
-            }),
+                }),
             can_exchange: may_exchange(organizer)
                 && !exchangeable_tickets(page_context, order, Party::Seller)?.is_empty(),
             can_transfer: can_edit
@@ -218,6 +225,12 @@ fn ticket_rows(
             place: words.place,
             kind: words.kind,
             card,
+            refund_obstacle: state.and_then(|state| {
+                if state.card.is_adjusted {
+                    return Some("office-refused-card-adjusted");
+                }
+                (state.available < ticket.place.price).then_some("office-refused-card-spent")
+            }),
             price: localizer.format_money(ticket.place.price, order.currency),
             status,
             whose: describe_recipient(localizer.texts(), ticket, Some(TicketRole::Of(OrderRole::Seller))),
