@@ -84,7 +84,7 @@ fn random_sequences_book_each_basket_completely_and_refund_each_part_to_its_sour
         ACTIONS.iter().flat_map(|(weight, action)| std::iter::repeat_n(*action, *weight)).collect();
     // The audits make a sequence slow, so by default only as many run as the goals need.
     let selected = if std::env::var_os("MIXED_SEQUENCES").is_some() { selected_seeds() } else { 0..0 };
-    let seeds = Seeds { selected, known: &[23, 29, 31, 35, 36, 37], search_max: SEARCH_SEQUENCES_MAX };
+    let seeds = Seeds { selected, known: &[19, 21, 23, 24, 31, 37], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
         let mut model = Model::new(seed);
         for _step in 0..STEPS {
