@@ -9,9 +9,13 @@ use crate::contact_records::{ContactCorrection, LinkedRecords, MAX_CORRECTED_REC
 use crate::error::FatalError;
 use crate::extended::ExtendedRefusal;
 use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::office::phone_orders::PaymentLink;
 use crate::office::rows::OfficeRows;
-use crate::office::till::{DeskCommand, Operation, Receipt, ReceiptEvent, RequestedSeats, TillCommand};
+use crate::office::till::{
+    DeskCommand, Operation, Receipt, ReceiptEvent, RequestedSeats, Reservation, TillCommand,
+};
 use crate::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
+use crate::order::Order;
 use crate::refusal::Refusal;
 use crate::{levels, tables};
 
@@ -116,6 +120,22 @@ impl LedgerEntry<'_> {
         }
         let contact = read_hold_contact(&*self.tables.offices, performance, hold)?;
         self.change_contact(order, &|known| known.merge(&contact))
+    }
+
+    /// Like [`inherit_hold_contact`](Self::inherit_hold_contact), for an online order. If the caller has passed the
+    /// link on to somebody else, only the phone number is kept, which finds the booking.
+    pub(super) fn inherit_link_contact(&mut self, hold: HoldId, order: &Order) -> Result<(), FatalError> {
+        self.inherit_hold_contact(order.performance, hold, order.id)?;
+        let link = self.tables.offices.one::<PaymentLink>(order.performance.0, hold.0)?;
+        let reservation = self.tables.offices.one::<Reservation>(order.performance.0, hold.0)?;
+        if link.is_some_and(|link| order.buyer.is_customer(&link.email))
+            || reservation.is_none_or(|reservation| reservation.name == order.buyer.name)
+        {
+            return Ok(());
+        }
+        self.change_contact(order.id, &|known| {
+            *known = ContactDetails { phone: known.phone.clone(), ..ContactDetails::default() };
+        })
     }
 
     /// Unlike an empty entry, this hides no details of the buyer's other orders.

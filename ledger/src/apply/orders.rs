@@ -194,7 +194,7 @@ impl LedgerEntry<'_> {
         };
         self.copy_card_message(&order)?;
         if hold.is_reservation() {
-            self.inherit_hold_contact(hold.performance, hold_id, id)?;
+            self.inherit_link_contact(hold_id, &order)?;
         }
         if let Some(replacement) = &hold.exchange {
             self.join_purchase(&mut order, (**replacement).clone())?;

@@ -2,6 +2,7 @@
 
 use marquee_ledger::checkout::{HoldOptions, Repricing};
 use marquee_ledger::command::{AreaRequest, OrderRequest, PaymentResult, Selection};
+use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::member::ClerkPermissions;
 use marquee_ledger::office::phone_orders::PaymentLinkRequest;
 use marquee_ledger::office::till::{
@@ -210,6 +211,28 @@ fn a_paid_link_keeps_the_phone_number_from_feature_level_21_on() {
             call.ledger.read(|reader| reader.order_extension(order)).unwrap().contact.phone.text,
             phone
         );
+    }
+}
+
+#[test]
+fn another_payer_of_a_link_gets_only_the_phone_number() {
+    for (payer, note) in [("ann", "Aisle"), ("bob", "")] {
+        let mut call = Call::new();
+        call.ledger.level = levels::CONTACT_DETAILS;
+        let selection = Selection::Areas(vec![AreaRequest { area: 0, concession: 0, quantity: 2 }]);
+        let command = Box::new(Command::Office(PERFORMANCE.office(), Box::new(reserve_command(selection))));
+        let contact = ContactInput::filled("", "", "Aisle");
+        call.ledger.apply_extended(None, &ExtendedCommand::WithContact { command, contact }).unwrap();
+        let open = call.ledger.read(|reader| reader.reservations(PERFORMANCE)).unwrap();
+        let hold = open.iter().map(|(id, ..)| *id).find(|id| *id != call.hold).unwrap();
+        call.ledger.apply_extended(None, &link_command(hold, "ann", 60)).unwrap();
+        let payment = fixture::sandbox_payment();
+        let request = OrderRequest { hold, secret: secret_for("ann"), buyer: guest_buyer(payer), payment };
+        let Ok(Outcome::Ordered { order, .. }) = call.apply(Command::PlaceOrder(request)) else {
+            panic!("no order")
+        };
+        let stored = call.ledger.read(|reader| reader.order_extension(order)).unwrap().contact;
+        assert_eq!(stored.texts(), ["555", "", note]);
     }
 }
 

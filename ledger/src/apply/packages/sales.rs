@@ -88,8 +88,12 @@ impl LedgerEntry<'_> {
     ) -> Result<(), FatalError> {
         let renewal =
             sale.renewal.map(|id| self.tables.offices.one::<Renewal>(sale.package.0, id.0)).transpose()?;
-        let is_own =
-            |renewal: &Renewal| renewal.buyer.email.is_empty() || buyer.is_customer(&renewal.buyer.email);
+        // A subscriber may renew with a new e-mail address, or pass the link on.
+        let is_own = |Renewal { buyer: subscriber, .. }: &Renewal| {
+            subscriber.email.is_empty()
+                || buyer.is_customer(&subscriber.email)
+                || (!buyer.name.is_empty() && buyer.name == subscriber.name)
+        };
         let contact = renewal.flatten().filter(is_own).map(|renewal| renewal.contact).unwrap_or_default();
         for (_performance, order) in &sale.orders {
             let mut extension = self.load_extension(*order)?;
