@@ -193,6 +193,16 @@ impl RetainedData {
     }
 }
 
+/// Returns whether a request concerns the order's current buyer.
+pub(crate) fn selects_buyer(order: &Order, account: Option<AccountId>, scope: ErasureScope) -> bool {
+    match scope {
+        ErasureScope::Account => account.is_none() || order.buyer.account == account,
+        ErasureScope::Buyer { changes } => order.buyer_changes() == changes,
+        ErasureScope::Holder { .. } | ErasureScope::Recipient { .. } => false,
+        ErasureScope::Expired => true,
+    }
+}
+
 impl Buyer {
     pub(crate) const fn is_identified(&self) -> bool {
         self.account.is_some() || !self.email.is_empty() || !self.name.is_empty()
@@ -385,6 +395,15 @@ impl Reader<'_> {
     pub fn deferred_erasures_of(&self, order: OrderId) -> Result<Vec<DeferredErasure>, FatalError> {
         let office = OfficeId::for_venue(order.partition());
         Ok(self.read_office_record::<DeferredErasures>(office.0, order.0)?.unwrap_or_default().0)
+    }
+
+    /// Returns whether a deferred erasure concerns the order's buyer.
+    ///
+    /// # Errors
+    /// Fails on a storage error.
+    pub fn is_erasure_requested(&self, order: &Order) -> Result<bool, FatalError> {
+        let requests = self.deferred_erasures_of(order.id)?;
+        Ok(requests.iter().any(|request| selects_buyer(order, request.account, request.scope)))
     }
 
     /// Returns the deferred requests of up to `limit` of a venue's orders, starting after the order `after`.

@@ -12,7 +12,7 @@ use crate::contact::ContactDetails;
 use crate::discarded::{DiscardedChange, DiscardedOrder};
 use crate::erasure::{
     DeferredErasure, DeferredErasures, Erasure, ErasureScope, ExchangeOrders, RETENTION_MIN_MS, RetainedData,
-    RetentionCursor, must_keep_former_recipient,
+    RetentionCursor, must_keep_former_recipient, selects_buyer,
 };
 use crate::error::FatalError;
 use crate::gateway_calls::GatewayCall;
@@ -494,15 +494,6 @@ impl LedgerEntry<'_> {
         let task = OutboxTask::Charge { order: order.id, total, choice, email, purchase: None };
         self.tables.outbox.insert(number, &task)?;
         Ok(())
-    }
-}
-
-fn selects_buyer(order: &Order, account: Option<AccountId>, scope: ErasureScope) -> bool {
-    match scope {
-        ErasureScope::Account => account.is_none() || order.buyer.account == account,
-        ErasureScope::Buyer { changes } => order.buyer_changes() == changes,
-        ErasureScope::Holder { .. } | ErasureScope::Recipient { .. } => false,
-        ErasureScope::Expired => true,
     }
 }
 

@@ -9,6 +9,7 @@ use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{OfficeId, Order, OrganizationId};
+use marquee_services::office::read_ledger;
 use marquee_services::office::search::{find_by_phone, find_purchases};
 use marquee_services::office::staff::office_venue;
 use marquee_services::selling::contacts::read_local_contact;
@@ -111,11 +112,12 @@ fn list_customers(
             found.renewal.buyer,
         ));
     }
-    matches
-        .extend(exact.orders.into_iter().map(|order| (false, CustomerRecord::Order(order.id), order.buyer)));
-    matches.extend(
-        lookup.orders.into_iter().map(|(_rank, order)| (true, CustomerRecord::Order(order.id), order.buyer)),
-    );
+    let similar = lookup.orders.into_iter().map(|(_rank, order)| (true, order));
+    for (is_similar, order) in exact.orders.into_iter().map(|order| (false, order)).chain(similar) {
+        if !read_ledger(&app.replica, |ledger| ledger.is_erasure_requested(&order))? {
+            matches.push((is_similar, CustomerRecord::Order(order.id), order.buyer));
+        }
+    }
     matches.sort_by_key(|(is_similar, ..)| *is_similar);
     let mut customers = Vec::<KnownCustomer>::new();
     for (is_similar, record, mut buyer) in matches {
