@@ -28,18 +28,22 @@ pub(super) async fn submit_search(
 ) -> Result<Response, Problem> {
     let organizer = OrganizerContext::authorize(page_context)?;
     let text = posted.form.text();
-    if let Some(code) = as_code(&text) {
-        match find_card(&organizer, &text, &code).await {
-            Ok(Some(found)) => return Ok(redirect_to(&format!("/organizer/gift-cards/{}", found.card.id))),
-            // A short code is more likely a phone number or a booking number.
-            _other if code.is_short() => {}
-            unmatched => {
-                // An imported barcode can look like a code. Any other text may be a mistyped code, which is still secret.
-                params.q = Some(text.clone());
-                if select_orders(&organizer, &params)?.page(None, 1).await.orders.is_empty() {
-                    unmatched?;
-                    return organizer.page_context.render(&SearchPage::new(&organizer, text));
-                }
+    // Staff need no PIN.
+    let entered = text.split(':').next().unwrap_or_default();
+    if let Some(code) = as_code(entered) {
+        params.q = Some(entered.to_owned());
+        let orders = select_orders(&organizer, &params)?;
+        // A short code is more likely a phone number or a booking number, which must not count as a wrong code.
+        let is_secret = !code.is_short() || entered != text;
+        if is_secret || orders.page(None, 1).await.orders.is_empty() {
+            let found = find_card(&organizer, entered, &code).await;
+            if let Ok(Some(state)) = &found {
+                return Ok(redirect_to(&format!("/organizer/gift-cards/{}", state.card.id)));
+            }
+            // An imported barcode can look like a code. Any other text may be a mistyped code, which is still secret.
+            if is_secret && orders.page(None, 1).await.orders.is_empty() {
+                found?;
+                return organizer.page_context.render(&SearchPage::new(&organizer, text));
             }
         }
     }

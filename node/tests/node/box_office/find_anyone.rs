@@ -154,6 +154,7 @@ async fn the_search_box_opens_a_card_and_keeps_its_code_out_of_urls() {
     for (text, target) in [
         (generated, "/organizer/gift-cards/"),
         (imported, "/organizer/gift-cards/"),
+        ("6006491234567890:77", "/organizer/gift-cards/"),
         ("Christopher Smith", "/organizer/search?q=Christopher"),
         ("312 555 0199", "/organizer/search?q=312"),
     ] {
