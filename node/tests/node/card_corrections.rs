@@ -101,8 +101,14 @@ async fn expired_cards_are_listed_exported_extended_and_written_off() {
     let extension = json!({"action": "extend", "expires_at": "2099-01-01"});
     assert_eq!(change(&seller, &id_of(&found["items"][0]), extension).await.json()["status"], "active");
 
+    assert_eq!(import(&show, "", "Code,Balance,Visits left\n04,3,1\n").await.status, 200);
+    let found = seller
+        .ok("POST", &format!("venues/{}/gift-card-searches", venue(&show)), json!({"code": "04"}))
+        .await;
+    assert_eq!([&found["items"][0]["balance"], &found["items"][1]["balance"]], [&json!(300), &json!(1100)]);
+
     let mut staff = organizer_browser(&show.house);
-    for (query, count) in [("status=expired", 2), ("status=active&kind=imported", 2), ("kind=pass", 0)] {
+    for (query, count) in [("status=expired", 2), ("status=active&kind=imported", 3), ("kind=pass", 1)] {
         let list = staff.get(&format!("/organizer/gift-cards?{query}")).await;
         assert_eq!(body_text(&list).matches("data-testid=\"card-row\"").count(), count, "{query}");
     }

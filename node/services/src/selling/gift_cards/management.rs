@@ -47,7 +47,7 @@ impl VenueCards {
         Ok(Self { venue: venue.partition(), seller: if is_seller { acting } else { owner } })
     }
 
-    /// Returns the card with the code `search`, or else the newest cards with that suffix and the next page's `before`.
+    /// Returns the card with the code `search`, then the newest cards with that suffix, and the next page's `before`.
     ///
     /// # Errors
     /// If the caller may not refund, or the venue does not respond.
@@ -76,16 +76,23 @@ impl VenueCards {
         limit: usize,
     ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
         self.authorize(context, Permission::Refund)?;
-        if let Some(code) = CardCode::parse(search) {
-            let selection = CardSelection::Code { entered: code.credential(""), is_online: false };
-            let mut cards = query_cards(context.replica(), self.venue, selection).await?.cards;
-            cards.retain(|state| state.card.seller == Some(self.seller));
-            if !cards.is_empty() || search.len() > SUFFIX_CHARS_MAX {
-                return Ok((cards, None));
-            }
+        let Some(code) = CardCode::parse(search) else {
+            return self.read_list(context, search.to_uppercase(), filter, before, limit).await;
+        };
+        let selection = CardSelection::Code { entered: code.credential(""), is_online: false };
+        let mut exact = query_cards(context.replica(), self.venue, selection).await?.cards;
+        exact.retain(|state| state.card.seller == Some(self.seller));
+        if search.len() > SUFFIX_CHARS_MAX || exact.len() >= limit {
+            return Ok((exact, None));
         }
-        let suffix = CardCode::parse(search).map_or_else(|| search.to_uppercase(), |code| code.reveal());
-        self.read_list(context, suffix, filter, before, limit).await
+        // A short text can be one card's whole code, and the end of others.
+        let (mut cards, next) =
+            self.read_list(context, code.reveal(), filter, before, limit - exact.len()).await?;
+        cards.retain(|state| exact.iter().all(|found| found.card.id != state.card.id));
+        if before.is_none() {
+            cards.splice(..0, exact);
+        }
+        Ok((cards, next))
     }
 
     /// Returns the newest cards that pass the filter, and the next page's `before`.
