@@ -428,8 +428,15 @@ async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
         200,
         &["Of which season tickets", ",72.00,45.00\r\n"],
     );
-    let orders = seller.get(&format!("/organizer/performances/{added}/orders.csv?per=order")).await;
-    assert_eq!(body_text(&orders).lines().filter(|line| line.ends_with(",Fridays")).count(), 1);
+    let mut exported_subscriber = async || {
+        let orders = seller.get(&format!("/organizer/performances/{added}/orders.csv?per=order")).await;
+        let rows: Vec<&str> = body_text(&orders).lines().filter(|line| line.ends_with(",Fridays")).collect();
+        assert_eq!(rows.len(), 1);
+        rows[0].contains("ada@example.com")
+    };
+    assert!(exported_subscriber().await);
+    post(&mut guest, &format!("/bookings/{subscription}/erasure"), &[]).await;
+    assert!(!exported_subscriber().await);
     show.close().await;
 }
 

@@ -181,7 +181,7 @@ impl LedgerEntry<'_> {
         let mut inventory = self.inventory(performance)?.clone();
         revive(&mut inventory, &row.kept)?;
         seats.retain(|(place, _type)| !matches!(place, SeatOrArea::Seat(seat) if !inventory.is_free(*seat)));
-        if seats.is_empty() || row.reservation.is_some() {
+        if seats.is_empty() || row.reservation.is_some() || self.is_erasure_requested(&latest)? {
             return Err(PackageRefusal::NoKeptSeats.into());
         }
         let selection = select_typed_seats(&seats, &date.terms.concessions);
@@ -218,8 +218,12 @@ impl LedgerEntry<'_> {
         row.reservation = comp_by.is_none().then_some(hold_id);
         self.tables.offices.put_record(performance.0, first.0, &row)?;
         let Some(by) = comp_by else {
-            let reservation =
-                Reservation { name: latest.buyer.name, phone: String::new(), until_ms_before: 0 };
+            let mut phone = self.load_extension(latest.id)?.contact.phone.text;
+            if latest.buyer.name.is_empty() {
+                // Only a change of the name shows that an erasure must end the reservation.
+                phone.clear();
+            }
+            let reservation = Reservation { name: latest.buyer.name, phone, until_ms_before: 0 };
             self.save_hold(hold_id, &hold)?;
             self.tables.offices.put_record(performance.0, hold_id.0, &reservation)?;
             self.tables.offices.put_record(performance.0, hold_id.0, &set)?;

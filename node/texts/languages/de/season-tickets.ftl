@@ -168,3 +168,4 @@ subscribers-settle = Als erledigt markieren
 subscribers-give-all = Diesen Termin allen kostenlos ausstellen
 subscribers-give-all-words = Abonnenten, deren Plätze alle freigehalten sind, erhalten Freikarten, jeweils bis zu 200. Bleiben welche übrig, wählen Sie dies erneut.
 renewals-done-give-all = Die Tickets wurden ausgestellt und werden per E-Mail gesendet. Abonnenten, die noch keine haben, sind unten gezählt.
+subscribers-contact = Kontakt

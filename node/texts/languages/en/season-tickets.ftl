@@ -168,3 +168,4 @@ subscribers-settle = Mark as settled
 subscribers-give-all = Give this date to all for free
 subscribers-give-all-words = Subscribers whose seats are all kept get complimentary tickets, up to 200 at a time. If some remain, choose this again.
 renewals-done-give-all = The tickets were issued and are being e-mailed. Any subscribers who still have none are counted below.
+subscribers-contact = Contact

@@ -168,3 +168,4 @@ subscribers-settle = Marcar como resuelto
 subscribers-give-all = Regalar esta fecha a todos
 subscribers-give-all-words = Los abonados con todas sus butacas guardadas reciben invitaciones, hasta 200 cada vez. Si quedan más, vuelva a elegir esta opción.
 renewals-done-give-all = Se han emitido las entradas y se están enviando. Los abonados que aún no tienen se cuentan abajo.
+subscribers-contact = Contacto

@@ -101,7 +101,9 @@ impl BookingPage {
         let together = checkout_orders(page_context, order)?;
         let retry_path = retry_path(page_context, &together)?;
         let mut notices = build_notices(page_context, &purchase, viewed, retry_path.as_deref(), arrival)?;
-        if role == OrderRole::Buyer {
+        let token = purchase.credentials(order.id).token;
+        // A team member's link must not reveal the buyer's.
+        if role == OrderRole::Buyer && token.is_none_or(|token| !app.selling.is_member_link(order, token)) {
             notices.extend(added_date_notices(page_context, order)?);
         }
         Ok(Self {

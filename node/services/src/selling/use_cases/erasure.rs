@@ -152,7 +152,17 @@ pub(crate) async fn preview_account_erasure(replica: &Replica, account: AccountI
 /// Returns the orders of a purchase that have the buyer of `order`, oldest first, and the data that they retain.
 fn read_purchase(replica: &Replica, order: Order) -> Result<(Vec<Order>, RetainedData), Failure> {
     let state = replica.snapshot()?;
-    let mut orders = state.ledger()?.orders_erased_with(&order)?;
+    let ledger = state.ledger()?;
+    let mut orders = ledger.orders_erased_with(&order)?;
+    // The dates that a series gained are purchases of their own, but belong to the subscription.
+    for added in ledger.added_date_orders(&order)? {
+        if added.buyer.account == order.buyer.account
+            && added.buyer.email.eq_ignore_ascii_case(&order.buyer.email)
+        {
+            orders.extend(ledger.orders_erased_with(&added)?);
+            orders.push(added);
+        }
+    }
     orders.push(order);
     orders.sort_unstable_by_key(|order| order.id);
     let retained = retained_in(replica, &state, &orders)?;
