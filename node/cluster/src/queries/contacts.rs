@@ -117,6 +117,8 @@ impl CustomerRecords {
 impl IndexQuery for ContactsQuery {
     type Answer = Vec<CustomerRecords>;
 
+    const NEEDS_NEW_DATA: bool = true;
+
     fn read(
         self,
         selection: &Selection,

@@ -69,6 +69,9 @@ pub trait IndexQuery: Clone {
     /// One group's result.
     type Answer: Serialize + DeserializeOwned;
 
+    /// Whether a leader that does not know the query cannot have its data either. Its venues then leave no gap.
+    const NEEDS_NEW_DATA: bool = false;
+
     /// Runs the query on a replica's state.
     ///
     /// # Errors
@@ -129,6 +132,7 @@ impl Replica {
                     answers.push(answer);
                     gaps.is_indexing |= !is_complete;
                 }
+                None if Q::NEEDS_NEW_DATA && encoded.as_ref().is_some_and(Bytes::is_empty) => {}
                 None => gaps.unreachable.extend(venues),
             }
         }
@@ -154,6 +158,7 @@ impl Replica {
         .await
     }
 
+    /// Returns no bytes if the leader does not know the query, and `None` if it fails.
     async fn query_leader(&self, query: ExtendedQuery) -> Option<Bytes> {
         let partition = Partition::Venue(*query.sold().first()?);
         let local = self.replica_for(partition);
@@ -167,6 +172,7 @@ impl Replica {
             (Err(Failure::TooNew { .. }), Some(local)) => {
                 tokio::task::spawn_blocking(rows_read::inherit(move || query.run(&local))).await.ok()?
             }
+            (Err(Failure::TooNew { .. }), None) => Ok(Bytes::new()),
             (result, _) => result,
         };
         result
