@@ -74,6 +74,7 @@ impl LedgerEntry<'_> {
             extension.clone_from(&rows.extension);
         }
         extension.is_subscription_ended |= rows.extension.is_subscription_ended;
+        extension.moved_seats = rows.extension.moved_seats.clone().or(extension.moved_seats);
         if order.buyer.is_customer(&buyer.email) && !self.is_erasure_requested(order)? {
             extension.contact.merge(&rows.contact);
         }

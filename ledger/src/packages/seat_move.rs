@@ -6,7 +6,7 @@ use marquee_schema::Stored;
 use redb::ReadableTable;
 use serde::Deserialize;
 
-use super::{KeptDate, Package, SeatMap, SubscribedSeats, is_upcoming};
+use super::{KeptDate, Package, RenewalStatus, SeatMap, SubscribedSeats, is_upcoming};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::error::FatalError;
 use crate::history::Actor;
@@ -66,7 +66,7 @@ pub enum SeatMoveRefusal {
     #[error("a seat is not available at one of the performances")]
     #[stored(since = 21, fields = 2)]
     SeatUnavailable {
-        /// A performance of the series, or of the next season if the subscriber's renewal is open.
+        /// A performance at which the subscriber has a ticket or a kept seat.
         performance: PerformanceId,
         /// The seat in that performance's seat map.
         seat: SeatIndex,
@@ -93,6 +93,8 @@ pub struct MovableSeries {
     pub seats: Vec<(SeatOrArea, String)>,
     /// Earliest first, and never empty. A move's seats refer to the seat map of the first.
     pub dates: Vec<MovableDate>,
+    /// Further performances at which the subscriber's seats are kept, so that the new ones must be free too.
+    pub kept_dates: Vec<PerformanceId>,
     /// The ticket index of each of the `seats`.
     pub(crate) indices: Vec<u8>,
 }
@@ -142,10 +144,15 @@ impl MovableSeries {
         };
         let Some(latest) = record(subscribed.latest.performance)? else { return Ok(None) };
         let mut sold = sale.orders;
+        let mut kept_dates = Vec::new();
         let package = rows.one::<Package>(group_scope(id.partition()), sale.package.0)?;
         for added in package.iter().flat_map(|package| &package.added) {
-            let kept = rows.one::<KeptDate>(added.performance.0, first_order.0)?;
-            sold.extend(kept.and_then(|kept| kept.order).map(|order| (added.performance, order)));
+            let Some(row) = rows.one::<KeptDate>(added.performance.0, first_order.0)? else { continue };
+            sold.extend(row.order.map(|order| (added.performance, order)));
+            let keeps_seats = row.reservation.is_some() || !(added.is_released || row.kept.seats.is_empty());
+            if keeps_seats && record(added.performance)?.is_some_and(|record| is_upcoming(&record, now_ms)) {
+                kept_dates.push(added.performance);
+            }
         }
         let mut dates = Vec::new();
         for (performance, order) in sold {
@@ -160,6 +167,7 @@ impl MovableSeries {
             package: sale.package,
             seats: subscribed.at(&latest.terms).0,
             dates,
+            kept_dates,
             indices: subscribed.indices(),
         }))
     }
@@ -203,7 +211,7 @@ impl MovableSeries {
         changes
     }
 
-    fn position(&self, place: SeatOrArea) -> Option<usize> {
+    pub(crate) fn position(&self, place: SeatOrArea) -> Option<usize> {
         self.seats.iter().position(|(own, _ticket_type)| *own == place)
     }
 }
@@ -266,8 +274,17 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn movable_series(&self, id: OrderId, now_ms: u64) -> Result<Option<MovableSeries>, FatalError> {
-        self.with_office_table(|rows| {
+        let found = self.with_office_table(|rows| {
             MovableSeries::read(self.orders_table()?, self.performances_table()?, rows, id, now_ms)
-        })
+        })?;
+        let Some(mut series) = found else { return Ok(None) };
+        let mut renewals = self.next_renewals(series.first_order)?;
+        renewals.retain(|(_next, renewal)| renewal.status == RenewalStatus::Open);
+        for id in renewals.into_iter().flat_map(|(next, _renewal)| next.definition.performances) {
+            let seat_map =
+                self.performance_record(id)?.map(|date| (date.terms.hall, date.terms.layout_version));
+            series.kept_dates.extend((seat_map == Some(series.dates[0].seat_map)).then_some(id));
+        }
+        Ok(Some(series))
     }
 }

@@ -101,6 +101,19 @@ impl LedgerEntry<'_> {
                 moves.push(change);
             }
         }
+        for performance in series.kept_dates.iter().copied() {
+            let inventory = self.inventory(performance)?;
+            let terms = &inventory.offer.terms;
+            if (terms.hall, terms.layout_version) != series.dates[0].seat_map {
+                return Err(SeatMoveRefusal::OtherSeatMap(performance).into());
+            }
+            let is_lost = |seat: &SeatIndex| {
+                series.position(SeatOrArea::Seat(*seat)).is_none() && !inventory.is_free(*seat)
+            };
+            if let Some(seat) = seats.iter().copied().find(is_lost) {
+                return Err(SeatMoveRefusal::SeatUnavailable { performance, seat }.into());
+            }
+        }
         Ok(moves)
     }
 

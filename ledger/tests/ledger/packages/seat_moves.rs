@@ -113,6 +113,9 @@ fn a_seat_in_both_sets_keeps_its_ticket_and_a_reseated_date_follows() {
 fn the_tickets_of_an_added_date_move_too() {
     let (mut shop, orders) = subscription();
     shop.set_added_date(true).unwrap();
+    shop.hold(seat_request(ADDED, 7)).unwrap();
+    let taken = SeatMoveRefusal::SeatUnavailable { performance: performance(ADDED), seat: 7 };
+    assert_eq!(shop.move_subscriber(orders[0], &[6, 7]), refused(taken));
     shop.move_subscriber(orders[0], &[1, 2]).unwrap();
     assert_eq!(shop.seat_letters(ADDED), ".kk..");
     shop.take_added_date(orders[0], true).unwrap();

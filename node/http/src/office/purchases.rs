@@ -2,7 +2,6 @@
 
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::commerce::{OwedRefund, owed_refunds};
-use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId, PerformanceId, levels};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_texts::Texts;
@@ -42,7 +41,7 @@ struct OfficeSeatMove {
     /// The remaining performances, earliest first.
     #[schema(value_type = Vec<String>)]
     performance_ids: Vec<PerformanceId>,
-    /// The performances of an open renewal, at which the new seats must be free too.
+    /// The performances of an open renewal and the added dates without a ticket, at which the new seats must be free too.
     #[schema(value_type = Vec<String>)]
     renewal_performance_ids: Vec<PerformanceId>,
     /// The ids of the subscription's seats. A move needs as many.
@@ -106,13 +105,8 @@ impl OfficeSeatMove {
         let Some(series) = found else { return Ok(None) };
         let performance_ids: Vec<PerformanceId> = series.dates.iter().map(|date| date.performance).collect();
         let map = SeatResolver::for_published_or_draft(app, performance_ids[0])?.map;
-        let renewals = read_ledger(&app.replica, |ledger| ledger.next_renewals(series.first_order))?;
-        let renewal_performance_ids = renewals
-            .into_iter()
-            .filter(|(_next, renewal)| renewal.status == RenewalStatus::Open)
-            .flat_map(|(next, _renewal)| next.definition.performances)
-            .filter(|id| app.selling.performance(*id).is_some())
-            .collect();
+        let mut renewal_performance_ids = series.kept_dates.clone();
+        renewal_performance_ids.retain(|id| app.selling.performance(*id).is_some());
         let seats = series.seats.iter().map(|(place, _ticket_type)| match place {
             SeatOrArea::Seat(seat) => Some(map.id_prefix().seat_id(*seat).to_string()),
             SeatOrArea::Area(_) => None,

@@ -10,8 +10,8 @@ use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::seat_moves::describe_refusal;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{SeatOrArea, Selection};
-use marquee_ledger::packages::{MovableSeries, RenewalStatus};
-use marquee_ledger::{OrderId, levels};
+use marquee_ledger::packages::MovableSeries;
+use marquee_ledger::{OrderId, PerformanceId, levels};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, ActingAs, EXCHANGE_PERMISSIONS};
@@ -148,20 +148,15 @@ impl<'o> SeatMove<'o> {
         Ok(seats.into_iter().map(|seat| prefix.seat_id(seat).to_string()).collect())
     }
 
-    /// Shows the seats that are free on all remaining dates, and on those of an open renewal.
+    /// Shows the seats that are free on all remaining dates, and wherever the subscriber's seats are kept.
     fn show_map(&self, problem: Option<&Problem>) -> Result<Response, Problem> {
         let page_context = &self.organizer.page_context;
         let app = &page_context.app;
         let texts = page_context.texts();
         let first = &self.dates[0].performance;
-        let mut others: Vec<_> = self.series.dates[1..].iter().map(|date| date.performance).collect();
-        for (next, renewal) in
-            read_ledger(&app.replica, |ledger| ledger.next_renewals(self.series.first_order))?
-        {
-            if renewal.status == RenewalStatus::Open {
-                others.extend(next.definition.performances);
-            }
-        }
+        let mut others: Vec<PerformanceId> =
+            self.series.dates[1..].iter().map(|date| date.performance).collect();
+        others.extend(&self.series.kept_dates);
         others.retain(|id| {
             let other = app.selling.performance(*id);
             other.is_some_and(|other| {
