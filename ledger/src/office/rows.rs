@@ -15,7 +15,7 @@ use super::member::Member;
 use super::pending_exchange::PendingExchange;
 use super::phone_orders::PaymentLink;
 use super::till::{DeviceJob, DoorNote, PendingCardPayment, Receipt, ReceiptAnnotations, Reservation, Till};
-use super::till_basket::ReceiptExtension;
+use super::till_basket::{OwedPayout, ReceiptExtension};
 use super::till_tax::{RefundTax, TaxShares};
 use crate::accounting::periods::{GuestPeriod, GuestSeries, PeriodStarts};
 use crate::accounting::{AccountingPeriod, DayBoundary, JournalEntry};
@@ -106,6 +106,7 @@ kinds! {
     132 Remove TaxShares; // till, receipt number
     133 Remove RefundTax; // own office, order
     136 Remove ReceiptExtension; // till, receipt number
+    137 Remove OwedPayout; // till, receipt number
     134 Remove CashFromSafe; // till, 0
     30 Remove OpenBalance; // own office, order
     31 KeepWithOrder UsedReturn; // own office, order

@@ -152,6 +152,11 @@ pub struct ReceiptExtension {
     pub confirmed_at_ms: Option<u64>,
 }
 
+/// The sum of the refunds that were already owed when a return paid them out, in minor units.
+#[derive(Stored, Deserialize)]
+#[stored(since = 21)]
+pub(crate) struct OwedPayout(pub(crate) i64);
+
 impl TillBasket {
     /// Creates a trade with the default permissions, whose receipts are neither signed nor printed.
     #[must_use]
@@ -182,6 +187,12 @@ impl Reader<'_> {
         number: u64,
     ) -> Result<Option<ReceiptExtension>, FatalError> {
         self.read_office_record(till.0, number.into())
+    }
+
+    /// Returns the sum of the earlier refunds that a return paid out. Returns `None` if there were none, and for a receipt
+    /// from before feature level 21.
+    pub fn receipt_owed_payout(&self, till: TillId, number: u64) -> Result<Option<i64>, FatalError> {
+        Ok(self.read_office_record::<OwedPayout>(till.0, number.into())?.map(|payout| payout.0))
     }
 
     /// Sums the amounts that gift cards and passes paid on the receipts `first..=last`, minus the refunds to them.

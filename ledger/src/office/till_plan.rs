@@ -19,6 +19,8 @@ use crate::refusal::Refusal;
 pub(crate) struct EarlierRefund {
     pub(crate) order: OrderId,
     pub(crate) id: RefundId,
+    /// Minor units.
+    pub(crate) amount: i64,
     /// Its share of everything that the purchase has given back. It applies if the refund's own tax was not stored.
     pub(crate) average_tax: TaxShares,
 }
@@ -157,7 +159,7 @@ fn earlier_refunds(state: &PurchaseState, payers: &[OrderId]) -> Vec<EarlierRefu
     let mut refunds = Vec::new();
     for payer in state.orders.iter().filter(|order| payers.contains(&order.id)) {
         for (id, amount) in unpaid_refunds(payer) {
-            refunds.push(EarlierRefund { order: payer.id, id, average_tax: released.take(amount) });
+            refunds.push(EarlierRefund { order: payer.id, id, amount, average_tax: released.take(amount) });
         }
     }
     refunds

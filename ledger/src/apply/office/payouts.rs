@@ -9,8 +9,9 @@ use crate::commerce::{PlannedRefund, PurchaseChange, Transaction};
 use crate::error::FatalError;
 use crate::history::Actor;
 use crate::ids::{OfficeId, OrderId, TillId};
+use crate::levels;
 use crate::office::rows::OfficeRows;
-use crate::office::till_basket::ReceiptExtension;
+use crate::office::till_basket::{OwedPayout, ReceiptExtension};
 use crate::office::till_exchange::{PricedReturn, RefundSource};
 use crate::office::till_tax::{RefundTax, TaxShares};
 use crate::order::{Order, RefundId, RefundStatus};
@@ -97,13 +98,17 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Stores the tax of the amount that a receipt returns, and its refunds to cards.
+    /// Stores the tax of the amount that a receipt returns, its refunds to cards, and its payout of earlier refunds.
     pub(super) fn store_returned_tax(
         &mut self,
         till: TillId,
         receipt: u64,
         priced: &PricedReturn,
     ) -> Result<(), FatalError> {
+        if !priced.earlier_refunds.is_empty() && self.level >= levels::OWED_PAYOUTS {
+            let payout = OwedPayout(priced.earlier_refunds.iter().map(|refund| refund.amount).sum());
+            self.tables.offices.put_record(till.0, receipt.into(), &payout)?;
+        }
         if !priced.cards.is_empty() {
             let cards = priced.cards.clone();
             let extension = ReceiptExtension {

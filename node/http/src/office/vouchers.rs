@@ -92,11 +92,16 @@ pub(super) fn card_voucher(
 fn may_print_code(app: &App, till: TillId, receipt: &Receipt, clerk: &str) -> Result<bool, Problem> {
     let current = read_ledger(&app.replica, |ledger| ledger.till(till))?;
     let basket = read_ledger(&app.replica, |ledger| ledger.receipt_extension(till, receipt.number))?;
-    let paid_at_ms = basket.and_then(|basket| basket.confirmed_at_ms).unwrap_or(receipt.at_ms);
+    let confirmed_at_ms = basket.and_then(|basket| basket.confirmed_at_ms);
     Ok(receipt.clerk == clerk
         && current.session.is_some()
         && current.sessions == receipt.session
-        && app.replica.now_ms() < paid_at_ms + CODE_PRINT_WINDOW_MS)
+        && is_in_print_window(receipt.at_ms, confirmed_at_ms, app.replica.now_ms()))
+}
+
+/// A terminal payment can be confirmed long after its receipt, and the card is not valid before.
+fn is_in_print_window(receipt_at_ms: u64, confirmed_at_ms: Option<u64>, now_ms: u64) -> bool {
+    now_ms < confirmed_at_ms.unwrap_or(receipt_at_ms) + CODE_PRINT_WINDOW_MS
 }
 
 /// Lists each card's sum of `parts`, with its current balance.
@@ -136,4 +141,18 @@ fn balance_line(state: &CardState, texts: Texts) -> PrintoutLine {
         Some(visits) => format!("{}: {visits}", texts.t("slip-visits")),
         None => format!("{}: {}", texts.t("slip-balance"), texts.money(state.available, state.card.currency)),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_in_print_window;
+
+    #[test]
+    fn a_code_prints_for_ten_minutes_after_its_payment() {
+        let minute = |count: u64| count * 60_000;
+        for (confirmed_at_ms, end_ms) in [(None, minute(15)), (Some(minute(30)), minute(40))] {
+            assert!(is_in_print_window(minute(5), confirmed_at_ms, end_ms - 1));
+            assert!(!is_in_print_window(minute(5), confirmed_at_ms, end_ms));
+        }
+    }
 }

@@ -61,6 +61,20 @@ async fn voids_returns_and_payouts_without_seats_reach_the_report_and_the_closin
 }
 
 #[tokio::test]
+async fn a_payout_is_reported_even_if_its_return_gives_back_no_more_than_the_price() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let booking = clerk.sell(office, show.performance, 1).await;
+    let refunds = format!("bookings/{}/refunds", expect_str(&booking["id"]));
+    organizer.post(&refunds, json!({"amount": 1_000, "reason": "Bad view"})).await;
+    let back = json!({"booking_id": booking["id"], "reason": "Unwanted"});
+    let receipt = clerk.post(&till_path(office, "/trades"), json!({"return": back, "tender": "cash"})).await;
+    assert_eq!(receipt["amount"], -4_500);
+    let closing = clerk.post(&till_path(office, "/closing"), json!({"counted": 10_000})).await;
+    assert_eq!(closing["reversals"]["paid_out"], 1_000);
+    show.close().await;
+}
+
+#[tokio::test]
 async fn a_clerk_can_neither_print_nor_guess_the_codes_of_others() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let product = offer_at_till(&show, &clerk, office).await;

@@ -79,13 +79,17 @@ fn is_sold_in_session(
     Ok(*sold_at == till && sale.is_some_and(|(sale, _notes)| sale.session == session))
 }
 
-/// Returns the amount that a receipt gave back beyond the price of its lines.
+/// Returns the owed refunds that a receipt paid. A settlement or an older return has no record of them, so they are the
+/// amount that it gave back beyond the price of its lines.
 fn earlier_refunds(
     ledger: &Reader<'_>,
     till: TillId,
     number: u64,
     lines: &ReceiptLines,
 ) -> Result<i64, FatalError> {
+    if let Some(amount) = ledger.receipt_owed_payout(till, number)? {
+        return Ok(amount);
+    }
     let to_cards = -ledger.receipts_paid_by_cards(till, number, number)?;
     Ok((lines.amount + to_cards - lines.price()).clamp(0, lines.amount.max(0)))
 }
