@@ -126,6 +126,8 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-refund", path: async (world) => `/organizer/orders/${await world.order()}/refund` },
   { name: "organizer-answers", path: async (world) => `/organizer/orders/${await world.order()}/answers` },
   { name: "organizer-buyer", path: async (world) => `/organizer/orders/${await world.order()}/buyer` },
+  { name: "organizer-seat-move", path: async (world) => `${(await world.season()).order}/seats` },
+  { name: "organizer-seat-move-map", path: async (world) => `${(await world.season()).order}/seats?seat=0`, ready: SEATS_READY },
   { name: "organizer-transfer", path: async (world) => `/organizer/orders/${await world.order()}/transfer` },
   { name: "organizer-customer", path: async (world) => `/organizer/orders/${await world.order()}/customer` },
   { name: "organizer-settlement", path: async (world) => `/organizer/orders/${await world.unpaidOrder()}/settlement?paid=invoice` },

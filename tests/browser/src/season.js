@@ -2,13 +2,14 @@
 
 import assert from "node:assert/strict";
 
+import { eventually } from "./browser.js";
 import { api } from "./marquee.js";
 
 const SUBSCRIBERS = ["Ada Abbott,ada@example.org", "Ada Abbott,ada@example.org", "Ben Brooks,", "Chloe Chen,chloe@example.org"];
 const WEEK_MS = 7 * 86_400_000;
 
 /**
- * Gives the series a renewal period and subscribers. Returns the packages' ids and one renewal link. Can be repeated.
+ * Gives the series a renewal period and subscribers. Returns the packages' ids, one renewal link and the path of one subscriber's order. Can be repeated.
  * @param {Awaited<ReturnType<typeof import("./marquee.js").startMarquee>>} node
  */
 export async function openRenewals(node) {
@@ -29,5 +30,14 @@ export async function openRenewals(node) {
   assert.ok(imported.ok, await imported.text());
   const list = await fetch(`${node.url}/organizer/packages/${series.id}/renewals`, { headers: { cookie: `marquee_access=${token}` } });
   const [link] = (await list.text()).match(/\/packages\/\w+\/renewal\?[^"]+/);
-  return { series: series.id, choice: choice.id, link };
+
+  const guest = api(node.url);
+  const performances = [{ performance_id: series.remaining_performance_ids[0], selection: { best_available: { quantity: 2 } } }];
+  const { holds } = await guest("POST", `/v1/packages/${series.id}/holds`, { performances });
+  const { id } = await guest("POST", "/v1/purchases", {
+    holds: holds.map((hold) => ({ hold_id: hold.id, hold_token: hold.token })), name: "Dev Desai", email: "dev@example.org", payment: { method: "card_ok" },
+  });
+  await eventually("the season ticket to be booked", async () => (await organizer("GET", `/v1/bookings/${id}`)).status === "booked");
+  const order = `/organizer/orders/${id}`;
+  return { series: series.id, choice: choice.id, link, order };
 }
