@@ -56,10 +56,18 @@ pub(super) async fn submit_search(
 /// Returns the code if the text is written like one. Any name would parse too.
 fn as_code(text: &str) -> Option<CardCode> {
     let code = CardCode::parse(text).filter(|_code| text.len() > GROUP_CHARS)?;
-    let has_words = text.contains(' ')
-        && text.split(' ').any(|word| word.len() > GROUP_CHARS && !word.contains(char::is_numeric));
-    let is_printed_form = text.split('-').map(str::len).eq([GROUP_CHARS; 4]);
-    (is_printed_form || (text.contains(char::is_numeric) && !has_words)).then_some(code)
+    let has_digit = text.contains(char::is_numeric);
+    let is_printed_form =
+        text.split(['-', ' ']).map(str::len).eq([GROUP_CHARS; 4]) && (has_digit || !text.contains(' '));
+    // A name, or the extension of a phone number.
+    let is_word = |word: &str| {
+        (word.len() > GROUP_CHARS && !word.contains(char::is_numeric))
+            || ["x", "ext"].contains(&word.trim_matches(|letter: char| !letter.is_alphabetic()))
+    };
+    // Parsing ignores the punctuation of e-mail addresses, ids and phone numbers.
+    let is_other_text =
+        text.contains(['@', '_', '+', '(']) || (text.contains(' ') && text.split(' ').any(is_word));
+    (is_printed_form || (has_digit && !is_other_text)).then_some(code)
 }
 
 /// Searches all of the caller's venues. Without the card search's permission, it finds nothing.
@@ -94,7 +102,14 @@ mod tests {
         for text in ["7K2M-9XQ4-B1TD-5RWE", "7k2m 9xq4 b1td 5rwe", "ABCD-EFGH-JKMN-PQRS", "GC123456"] {
             assert!(as_code(text).is_some(), "{text}");
         }
-        for text in ["Christopher Smith", "Meyer-Schmidt", "Smith 312 555 0199", "a1@example.org", "5RWE"] {
+        for text in [
+            "Christopher Smith",
+            "Meyer-Schmidt",
+            "Smith 312 555 0199",
+            "a1@example.org",
+            "5RWE",
+            "312 555 0199 x12",
+        ] {
             assert!(as_code(text).is_none(), "{text}");
         }
     }
