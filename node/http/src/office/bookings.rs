@@ -13,9 +13,7 @@ use marquee_ledger::office::till::{DoorNote, Reservation};
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, DisputeState, Party};
-use marquee_ledger::{
-    BookingNumber, Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId,
-};
+use marquee_ledger::{Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId};
 use marquee_services::office::reservations::{self, CallReason, OpenReservation};
 use marquee_services::office::search::{self, Matches};
 use marquee_services::office::tills::Clerk;
@@ -366,7 +364,7 @@ impl OfficeBooking {
             .map(|product| product.name.clone());
         Ok(Self {
             id: order.id,
-            number: BookingNumber::from(order.id).to_string(),
+            number: super::checkins::shown_number(order).to_string(),
             performance_id: order.performance,
             card_product,
             name: order.buyer.name.clone(),

@@ -24,6 +24,7 @@ use super::bookings::OfficeSeat;
 use super::fields::RequestLanguage;
 use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
+use crate::api::display_text::format_seat;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
@@ -123,6 +124,9 @@ pub(super) struct ScannedTicket {
     /// Title of the event.
     title: String,
     starts_at: String,
+    /// If the ticket was exchanged for one that is valid, its seat, and its performance if that is another one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exchanged_for: Option<String>,
     #[serde(flatten)]
     bearer: Option<TicketHolderInfo>,
 }
@@ -206,9 +210,11 @@ impl ScannedTicket {
                 .transpose()
         })?;
         let shop = SeatResolver::for_published_or_draft(app, performance_id)?;
+        let order = known.as_ref().map(|(_note, _extras, order)| order);
         Ok(Some(Self {
             id,
-            booking_number: BookingNumber::from(id.order()).to_string(),
+            booking_number: order.map_or_else(|| id.order().into(), shown_number).to_string(),
+            exchanged_for: order.map_or(Ok(None), |order| describe_replacement(app, texts, order, id))?,
             performance_id,
             title: showing.event.facts.title.clone(),
             starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
@@ -217,6 +223,44 @@ impl ScannedTicket {
             }),
         }))
     }
+}
+
+/// Follows the exchanges of a ticket, and describes the valid one that has replaced it.
+fn describe_replacement(
+    app: &App,
+    texts: Texts,
+    old: &Order,
+    id: TicketId,
+) -> Result<Option<String>, Problem> {
+    let successor = |order: &Order, index: u8| {
+        order.successors().iter().find_map(|later| {
+            Some((later.order, later.tickets.iter().position(|replaced| *replaced == index)?))
+        })
+    };
+    let mut next = id.index().and_then(|index| successor(old, index));
+    while let Some((order, index)) = next {
+        let Some(new) = read_ledger(&app.replica, |ledger| ledger.order(order))? else { break };
+        // The cast is safe: an order has at most 200 tickets.
+        next = successor(&new, index as u8);
+        if new.valid_ticket_indices().contains(&index)
+            && let Some(details) = app.selling.performance_details_or_draft(new.performance)
+        {
+            let hall = app.selling.seat_map(&details.performance)?;
+            let seat = format_seat(texts, &hall, new.tickets[index].place.place);
+            if new.performance == old.performance {
+                return Ok(Some(seat));
+            }
+            let start =
+                texts.format_time(details.performance.schedule.starts_at_ms, &details.zone, app.now_ms());
+            return Ok(Some(format!("{}, {}, {seat}", details.event.facts.title, start.text)));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the number that the buyer knows. The e-mail about a seat move has only that of the purchase.
+pub(super) fn shown_number(order: &Order) -> BookingNumber {
+    BookingNumber::from(if order.is_seat_move() { order.purchase_id() } else { order.id })
 }
 
 pub(super) const fn denial_name(denial: Denial) -> &'static str {

@@ -31,7 +31,10 @@ export class Answer {
   show(verdict) {
     const { result, reason = result, ticket, first_at, first_gate, isAlone = false } = verdict;
     const tone = passes(verdict) ? "go" : result === "refused" ? "stop" : "wait";
-    const { title, advice } = verdictWords(verdict.isRepeat ? "just_admitted" : reason, result);
+    const replacement = reason === "cancelled" && ticket?.exchanged_for;
+    const { title, advice } = replacement
+      ? { title: t("door-exchanged"), advice: t("door-exchanged-advice", { ticket: replacement }) }
+      : verdictWords(verdict.isRepeat ? "just_admitted" : reason, result);
     const first = first_at && t("door-first-entry", { passage: dotted(when(this.#lists, first_at, "medium"), first_gate) });
     this.close();
     Object.assign(this.element.dataset, { tone, verdict: reason, alone: isAlone });
@@ -59,7 +62,7 @@ export class Answer {
   #ticket(ticket) {
     const { name, place, kind, note, title, starts_at, booking_number } = ticket;
     return make("div", { class: "door-ticket" },
-      paragraph("door-place", place),
+      paragraph("door-place", ticket.exchanged_for ? undefined : place),
       paragraph("door-name", name),
       paragraph("", kind),
       ...[note, ...bookingNotes(ticket, t("door-add-ons"))].map((text) => paragraph("door-note", text)),

@@ -21,7 +21,7 @@ import { firstGenuine } from "./readings.js";
  * @property {string} [reason]
  * @property {string} [first_at]
  * @property {string} [first_gate]
- * @property {Partial<Bearer> & {id?: string, performance_id?: string, title?: string, starts_at: string, booking_number?: string} | null} [ticket]
+ * @property {Partial<Bearer> & {id?: string, performance_id?: string, title?: string, starts_at: string, booking_number?: string, exchanged_for?: string} | null} [ticket]
  * @property {{admitted: number, inside: number}} [count]
  * @property {boolean} [isAlone]
  * @property {boolean} [isRepeat] Whether a used code is the one that this phone admitted moments ago.

@@ -58,7 +58,13 @@ pub(super) async fn buyer_page(theater: &Theater, purchase: &Purchase, link: &st
     let status = texts(&page, "order-status").remove(0);
     assert_eq!(status == "Booked", !current.is_empty(), "the status is {status:?}");
     assert_has(&page_text(&page), purchase.package.as_slice());
-    lists_items(&texts(&page, "purchase-date"), purchase);
+    // The buyer sees only the new tickets of a seat move.
+    let is_moved_away = |item: &&Item| {
+        theater.order(item.order).successors().iter().any(|new| theater.order(new.order).is_seat_move())
+    };
+    let hidden = purchase.items.iter().filter(is_moved_away).count();
+    assert_eq!(texts(&page, "seat-move-notice").len(), hidden);
+    lists_some_items(&texts(&page, "purchase-date"), purchase, hidden);
 
     // A series code is shown once, at the first of its performances.
     let mut valid = Vec::new();
@@ -117,7 +123,12 @@ pub(super) async fn search_at_till(theater: &Theater, words: &str) -> Vec<Value>
 
 /// Checks that there is one row for each item: the current ones by date, and then the ended ones, marked as such.
 fn lists_items(rows: &[String], purchase: &Purchase) {
-    assert_eq!(rows.len(), purchase.items.len(), "the items are {rows:?}");
+    lists_some_items(rows, purchase, 0);
+}
+
+/// Like [`lists_items`], without the last `hidden` of the ended items.
+fn lists_some_items(rows: &[String], purchase: &Purchase, hidden: usize) {
+    assert_eq!(rows.len() + hidden, purchase.items.len(), "the items are {rows:?}");
     let mut ended: Vec<&Item> = purchase.items.iter().filter(|item| !item.is_current()).collect();
     ended.sort_by_key(|item| item.day.unwrap_or(Date::MAX));
     for (row, item) in rows.iter().zip(purchase.current_items().into_iter().chain(ended)) {

@@ -76,7 +76,11 @@ pub(super) async fn move_seats(
             assert_eq!(ticket.series_code, None);
         }
         lists_seats(&email, &new);
-        assert_ne!(theater.scan(old.tickets[0].shown_code().unwrap(), &old.performance).await, "admitted");
+        let scan = json!({"code": old.tickets[0].shown_code(), "performance_ids": [old.performance]});
+        let verdict = theater.clerk.post("checkins", scan).await;
+        assert_eq!(verdict["reason"], "cancelled");
+        let seat = format!("row {}, seat {}", new.tickets[0].row, new.tickets[0].seat);
+        assert_has(expect_str(&verdict["ticket"]["exchanged_for"]), &[&seat]);
         assert_eq!(theater.scan(new.tickets[0].shown_code().unwrap(), &new.performance).await, "admitted");
         new.tickets[0].is_used = true;
         purchase.items[index].end();

@@ -61,7 +61,7 @@ exchange-complete = Ihre Tickets wurden umgetauscht
 exchange-complete-sign-in = Anmelden und neue Tickets ansehen
 exchange-complete-guest = Ihre neuen Tickets finden Sie über den Link in unserer E-Mail oder auf der Seite Ihrer bisherigen Buchung.
 exchange-payment-link = Zahlungslink
-exchange-payment-link-hint = Senden Sie diesen Link nur an den Käufer, denn er zeigt dessen Buchungsdaten. Die Tickets werden umgetauscht, sobald der Käufer bezahlt hat.
+exchange-payment-link-hint = Senden Sie diesen Link nur an den Käufer, denn er zeigt dessen Buchungsdaten. Die Tickets werden umgetauscht, sobald der Käufer bezahlt hat. Kann er jetzt nicht zahlen, tauschen Sie an der Kasse um oder erlassen Sie die Differenz.
 exchange-held-until = Die neuen Tickets sind bis { $when } reserviert.
 exchange-status = Umgetauscht
 exchange-failed = Ihre Tickets wurden nicht umgetauscht
@@ -92,6 +92,7 @@ seat-move-pick = { $count ->
 }
 seat-move-confirm = Auf diese Plätze umsetzen
 seat-move-nothing = Diese Buchung hat keine Abo-Tickets, die sich umsetzen lassen.
+seat-move-notice = Sie wurden umgesetzt. Zeigen Sie für diese Plätze die Codes auf dieser Seite.
 seat-move-same = Das Abonnement hat diese Plätze bereits.
 seat-move-count = { $count ->
     [one] Das Abonnement muss danach genau einen Platz haben.

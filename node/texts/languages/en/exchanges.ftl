@@ -61,7 +61,7 @@ exchange-complete = Your tickets have been exchanged
 exchange-complete-sign-in = Sign in to see your new tickets
 exchange-complete-guest = To see your new tickets, open the link in our e-mail or on the page of your previous booking.
 exchange-payment-link = Payment link
-exchange-payment-link-hint = Send this link only to the buyer, because it shows their booking details. The tickets are exchanged when the buyer has paid.
+exchange-payment-link-hint = Send this link only to the buyer, because it shows their booking details. The tickets are exchanged when the buyer has paid. If they cannot pay now, exchange the tickets at the till, or waive the difference.
 exchange-held-until = The new tickets are held until { $when }.
 exchange-status = Exchanged
 exchange-failed = Your tickets were not exchanged
@@ -92,6 +92,7 @@ seat-move-pick = { $count ->
 }
 seat-move-confirm = Move to these seats
 seat-move-nothing = This booking has no series tickets that can be moved.
+seat-move-notice = Your seats were moved. For these seats, show the codes on this page.
 seat-move-same = The subscriber already has these seats.
 seat-move-count = { $count ->
     [one] The subscriber must have exactly one seat after the move.

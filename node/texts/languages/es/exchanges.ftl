@@ -61,7 +61,7 @@ exchange-complete = Sus entradas se han cambiado
 exchange-complete-sign-in = Inicie sesión para ver sus entradas nuevas
 exchange-complete-guest = Para ver sus entradas nuevas, abra el enlace de nuestro correo o de la página de su reserva anterior.
 exchange-payment-link = Enlace de pago
-exchange-payment-link-hint = Envíe este enlace solo al comprador, porque muestra los datos de su reserva. Las entradas se cambian cuando el comprador haya pagado.
+exchange-payment-link-hint = Envíe este enlace solo al comprador, porque muestra los datos de su reserva. Las entradas se cambian cuando el comprador haya pagado. Si no puede pagar ahora, haga el cambio en la taquilla o renuncie a la diferencia.
 exchange-held-until = Las entradas nuevas están reservadas hasta el { $when }.
 exchange-status = Cambiada
 exchange-failed = Sus entradas no se han cambiado
@@ -92,6 +92,7 @@ seat-move-pick = { $count ->
 }
 seat-move-confirm = Trasladar a estas butacas
 seat-move-nothing = Esta reserva no tiene entradas de abono que se puedan trasladar.
+seat-move-notice = Se le ha trasladado de butaca. Para estas butacas, muestre los códigos de esta página.
 seat-move-same = El abono ya tiene estas butacas.
 seat-move-count = { $count ->
     [one] Tras el traslado, el abono debe tener exactamente una butaca.

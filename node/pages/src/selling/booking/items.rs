@@ -63,6 +63,10 @@ pub(super) struct ItemView {
     /// The refund policy. `None` if no tickets are left to cancel.
     pub(super) policy: Option<String>,
     pub(super) exchanges: Vec<ExchangeLink>,
+    /// Whether staff moved the subscriber to these seats.
+    pub(super) is_seat_move: bool,
+    /// Whether moves have replaced all tickets. The page then shows only the new ones.
+    pub(super) is_moved_away: bool,
 }
 
 /// The disclosure that hides an item's tickets or cards.
@@ -187,7 +191,14 @@ impl ItemView {
             exchange_deadline: (can_exchange && item.kind.is_in_package())
                 .then(|| context.time(order.cancel_until_ms).text),
             policy: has_tickets.then(|| context.refund_terms()),
-            exchanges: ExchangeLink::list(page_context, order, |id| context.exchange_link(id)),
+            // The first link of a seat move would lead to the item that it hides.
+            exchanges: ExchangeLink::list(page_context, order, |id| context.exchange_link(id))
+                .split_off(usize::from(order.is_seat_move())),
+            is_seat_move: order.is_seat_move(),
+            is_moved_away: order.exchanged_ticket_count() == order.tickets.len()
+                && order.successors().iter().all(|later| {
+                    context.purchase.details.item(later.order).is_some_and(|new| new.order.is_seat_move())
+                }),
         })
     }
 }

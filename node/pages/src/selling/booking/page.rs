@@ -97,7 +97,8 @@ impl BookingPage {
         let next =
             codes.first().map(|code| code.items[0]).filter(|next| *next == 0 || !items[*next].has_ended);
         let next = next.map(|next| ItemView { fold: None, ..items.remove(next) });
-        let (ended, current) = items.into_iter().partition(|item| item.has_ended);
+        let (ended, current) =
+            items.into_iter().filter(|item| !item.is_moved_away).partition(|item| item.has_ended);
         let together = checkout_orders(page_context, order)?;
         let retry_path = retry_path(page_context, &together)?;
         let mut notices = build_notices(page_context, &purchase, viewed, retry_path.as_deref(), arrival)?;
