@@ -611,7 +611,7 @@ routes! {
     POST   "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("performances.comps.submit") needs ServeBuyers => ORGANIZER_COMPS_POST;
     GET    "/organizer"                                           Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER;
     GET    "/organizer/search"                                    Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.view") => ORGANIZER_SEARCH;
-    POST   "/organizer/search"                                    Anywhere Organizer(ViewOrders)       Usual Small Page 1 Never  NoStore Change("gift-cards.search") needs Administer => ORGANIZER_SEARCH_POST;
+    POST   "/organizer/search"                                    Anywhere Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("gift-cards.search") needs Refund => ORGANIZER_SEARCH_POST;
     GET    "/organizer/events"                                    Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENTS;
     GET    "/organizer/box-office"                                Anywhere Organizer(ManageBoxOffice)  Usual Small Page 1 Never  NoStore Off    => ORGANIZER_BOX_OFFICES;
     POST   "/organizer/switch"                                    Anywhere SignedIn                    Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SWITCH;

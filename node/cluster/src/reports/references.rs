@@ -103,6 +103,20 @@ impl References {
                 found.add_documents(joined.trim_start_matches(char::is_alphabetic), venues);
             }
         }
+        // A caller may leave out the venue's part, which is the same in all of its booking numbers.
+        if let [word] = keywords.words() {
+            for venue in venues
+                .iter()
+                .filter(|_venue| word.contains(char::is_numeric) && word.contains(char::is_alphabetic))
+            {
+                let sample = BookingNumber::from(OrderId::from_parts(0, *venue, 1)).to_string();
+                found.bookings.extend(
+                    sample
+                        .split_once('-')
+                        .and_then(|(prefix, _rest)| format!("{prefix}-{word}").parse::<BookingNumber>().ok()),
+                );
+            }
+        }
         found.orders.retain(|order| venues.contains(&order.partition()));
         found.bookings.retain(|number| venues.contains(&number.venue));
         found.bookings.dedup();
@@ -163,6 +177,18 @@ mod tests {
                     assert!(References::parse(&text, &[venue]).bookings.contains(&number), "{text}");
                     assert_eq!(References::parse(&text, &[]), References::default(), "{text}");
                 }
+            }
+        }
+    }
+
+    #[test]
+    fn a_booking_number_with_letters_and_digits_needs_no_venue() {
+        for counter in 1..100 {
+            let number = BookingNumber::from(OrderId::from_parts(0, 40, counter));
+            let written = number.to_string();
+            let (_venue, rest) = written.split_once('-').unwrap();
+            if rest.contains(char::is_numeric) && rest.contains(char::is_alphabetic) {
+                assert!(References::parse(rest, &[40]).bookings.contains(&number), "{rest}");
             }
         }
     }

@@ -8,7 +8,6 @@ use marquee_http::extract::Query;
 use marquee_ledger::cards::{CardCode, CardState};
 use marquee_services::selling::gift_cards::{VenueCards, count_searched_code};
 use marquee_services::selling::reports::order_list::OrderListParams;
-use marquee_state::organizations::Permission;
 
 use super::access::OrganizerContext;
 use super::gift_cards::selling_venues;
@@ -70,15 +69,12 @@ fn as_code(text: &str) -> Option<CardCode> {
     (is_printed_form || (has_digit && !is_other_text)).then_some(code)
 }
 
-/// Searches all of the caller's venues. Without the card search's permission, it finds nothing.
+/// Searches all of the caller's venues.
 async fn find_card(
     organizer: &OrganizerContext,
     text: &str,
     code: &CardCode,
 ) -> Result<Option<CardState>, Problem> {
-    if !organizer.grant.has(Permission::Refund) {
-        return Ok(None);
-    }
     let context = organizer.page_context.context();
     let mut venues = Vec::new();
     for (_name, venue) in selling_venues(organizer) {

@@ -31,6 +31,8 @@ pub(crate) struct OrganizerNavigation {
     pub(super) storefront: Option<String>,
     pub(super) has_webhooks: bool,
     pub(super) has_all_venues: bool,
+    /// Whether the member may use the card search. Unlike [`permits`](Self::permits), it considers frozen refunds.
+    pub(crate) searches_cards: bool,
 }
 
 impl OrganizerNavigation {
@@ -72,6 +74,8 @@ impl OrganizerNavigation {
                 .has_storefront(grant.organization)
                 .then(|| Shop::of_seller(&app.replica, grant.organization).path("/")),
             has_webhooks: allowed_destinations(app.settings().cluster.webhooks.receivers).is_some(),
+            searches_cards: grant.has(Permission::Refund)
+                && catalog.allows(Permission::Refund.capability(), Resource::AnyVenueOf(grant.organization)),
             has_all_venues: !matches!(&grant.authority, Authority::Member(membership) if !membership.venues.is_empty()),
         }
     }

@@ -204,6 +204,11 @@ impl PageLayout {
             .is_some_and(|permission| self.navigation.as_ref().is_none_or(|own| own.permits(permission)))
     }
 
+    /// Returns whether the search box posts its text, because it also finds cards by their codes.
+    pub(crate) fn posts_search(&self) -> bool {
+        self.navigation.as_ref().is_some_and(|own| own.searches_cards)
+    }
+
     /// Returns whether a link leads to an organizer page that the member may not open.
     pub(crate) fn is_denied(&self, path: &str) -> bool {
         find_route(&Method::GET, path).is_some_and(|found| found.route.permission.is_some())
