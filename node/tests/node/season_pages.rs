@@ -402,7 +402,7 @@ async fn staff_replace_a_canceled_date_and_sell_it_to_a_subscriber() {
     let trade = json!({"tender": "cash", "basket": {"sale": {"tickets": tickets}}});
     clerk.post(&till_path(office, "/trades"), trade).await;
     wait_until(async || catcher.messages().iter().any(|email| email.text.contains("Faust"))).await;
-    assert_shows(&seller.get(&list).await, 200, &["Has tickets", "count-subscribed\">1<"]);
+    assert_shows(&seller.get(&list).await, 200, &["Has tickets", "count-all\">1<"]);
     let booking = guest.get(&format!("/bookings/{subscription}")).await;
     assert_shows(&booking, 200, &["Faust", "This date was added to your series"]);
     let order = format!("/organizer/orders/{subscription}");
@@ -450,7 +450,10 @@ async fn staff_give_an_added_date_to_all_subscribers_once() {
         json!([{"performance_id": season.plays[0].1, "selection": {"best_available": {"quantity": 1}}}]);
     let sale =
         json!({"packages": [{"package_id": package.trim_start_matches("/packages/"), "dates": dates}]});
-    for _nameless in 0..2 {
+    let mut named = sale.clone();
+    named["email"] = json!("ada@example.com");
+    named["contact"] = json!({"phone": "312.555.0177"});
+    for sale in [&sale, &sale, &named] {
         clerk.post(&till_path(office, "/trades"), json!({"tender": "cash", "basket": {"sale": sale}})).await;
     }
     let added = Box::pin(add_play(&show, "Faust", 3, json!({}))).await.replace("/performances/", "");
@@ -459,12 +462,18 @@ async fn staff_give_an_added_date_to_all_subscribers_once() {
     let form = format!("/organizer{package}");
     let digest = field_value(&season.save(&form, &[]).await, "confirmed_warnings");
     season.save(&form, &[("confirmed_warnings", &digest)]).await;
-    assert_eq!(season.seats().await.matches('k').count(), 2);
+    assert_eq!(season.seats().await.matches('k').count(), 3);
+    let single = hold(&show, &format!("/performances/{added}")).await;
+    show.post("/v1/purchases", &[("prefer", "wait=30")], &purchase(&[&single], "card_ok")).await;
     let mut seller = organizer_browser(&show.house);
+    let found = seller.get(&format!("{form}/renewals?q=555+0177")).await;
+    assert_shows(&found, 200, &["count-no-ticket\">2<", "Already has other tickets for Faust"]);
+    assert_eq!(body_text(&found).matches("data-testid=\"renewal\"").count(), 1);
     let given =
         post(&mut seller, &format!("{form}/renewals"), &[("step", "give-all"), ("date", &added)]).await;
     assert_shows(&seller.follow(&given).await, 200, &["No name", "Has tickets"]);
-    assert_eq!(season.seats().await.replace('f', ""), "bb");
+    let seats = season.seats().await;
+    assert_eq!(['b', 'k'].map(|status| seats.matches(status).count()), [3, 1]);
     show.close().await;
 }
 

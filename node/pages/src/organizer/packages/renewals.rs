@@ -25,7 +25,7 @@ use crate::web::formatting::url_encode;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
 const PAGE_SIZE: usize = 100;
-const FILTERS: [&str; 6] = ["subscribed", "open", "renewed", "released", "no-ticket", "conflict"];
+const FILTERS: [&str; 7] = ["all", "new", "open", "renewed", "released", "no-ticket", "conflict"];
 
 #[derive(Template)]
 #[template(path = "packages/renewals.html")]
@@ -190,12 +190,13 @@ pub(crate) async fn show_import(
 
 fn added_date_rows(row: &Subscriber) -> Vec<AddedDateRow> {
     let dates = row.added_dates.iter().map(|(id, status)| {
+        #[allow(clippy::wildcard_in_or_patterns, reason = "the enum is not exhaustive")]
         let (status, order) = match status {
             AddedDateStatus::Kept(taken) if taken.len() == row.seats.len() => ("taken", None),
             AddedDateStatus::Kept(_) => ("kept", None),
             AddedDateStatus::Reserved => ("reserved", None),
             AddedDateStatus::Booked(order) => ("booked", Some(*order)),
-            _released => ("released", None),
+            AddedDateStatus::Released | _ => ("released", None),
         };
         AddedDateRow { id: *id, status, order }
     });

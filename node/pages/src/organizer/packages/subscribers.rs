@@ -1,6 +1,6 @@
 //! A package's subscriptions and outstanding renewals as one list, and its download.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use axum::http::Uri;
@@ -58,13 +58,15 @@ pub(super) struct SubscriberList {
 pub(super) struct Subscriber {
     pub(super) buyer: Buyer,
     pub(super) contact: ContactDetails,
-    /// `subscribed`, `renewed`, `open` or `released`.
+    /// `subscribed` if the package has no renewals, and otherwise `new`, `renewed`, `open` or `released`.
     pub(super) status: &'static str,
     /// The status of the renewal for a later series, or empty.
     pub(super) next_season: &'static str,
     pub(super) order: Option<OrderId>,
     pub(super) renewal: Option<Renewal>,
     pub(super) added_dates: Vec<(PerformanceId, AddedDateStatus)>,
+    /// The added dates whose seats are kept although the subscriber has other tickets.
+    ticketed_dates: Vec<PerformanceId>,
     pub(super) seats: Vec<(SeatOrArea, String)>,
     /// `None` for choose-your-own, whose seats differ by date.
     hall: Option<Arc<HallMap>>,
@@ -119,9 +121,25 @@ impl SubscriberList {
             halls.push((seat_map, context.selling().seat_map(&date.performance)?));
         }
         let mut subscribers = Vec::new();
+        let added: BTreeSet<PerformanceId> =
+            subscriptions.iter().flat_map(|known| &known.added_dates).map(|date| date.0).collect();
+        let mut ticketed: BTreeMap<PerformanceId, BTreeSet<OrderId>> = BTreeMap::new();
+        for date in added {
+            ticketed.insert(date, packages::find_other_tickets(&context, date, &subscriptions)?);
+        }
+        let unrenewed = if offer.package.definition.renewal.is_some() { "new" } else { "subscribed" };
         for subscription in subscriptions {
+            let mut ticketed_dates: Vec<PerformanceId> = Vec::new();
+            for (date, status) in &subscription.added_dates {
+                if matches!(status, AddedDateStatus::Kept(_))
+                    && ticketed[date].contains(&subscription.first_order)
+                {
+                    ticketed_dates.push(*date);
+                }
+            }
             subscribers.push(Subscriber {
-                status: if subscription.is_renewed { "renewed" } else { "subscribed" },
+                status: if subscription.is_renewed { "renewed" } else { unrenewed },
+                ticketed_dates,
                 next_season: subscription.next_renewal.map_or("", name_of_status),
                 order: Some(subscription.first_order),
                 hall: halls
@@ -155,7 +173,15 @@ impl SubscriberList {
     pub(super) fn filter(&mut self, query: &FormValues) {
         let wanted = fold(&query.get("q"));
         let status = query.get("status");
-        self.subscribers.retain(|row| row.matches(&status) && row.folded_name().contains(&wanted));
+        let digits = |text: &str| text.replace(|character: char| !character.is_ascii_digit(), "");
+        let number = Some(digits(&wanted))
+            .filter(|number| !number.is_empty() && !wanted.contains(char::is_alphabetic));
+        self.subscribers.retain(|row| {
+            let has_number = number
+                .as_ref()
+                .is_some_and(|number| digits(&row.contact.phone.text).contains(number.as_str()));
+            row.matches(&status) && (has_number || row.folded_name().contains(&wanted))
+        });
     }
 
     /// Adds the newer details that other orders and renewals of the same e-mail addresses have at this venue.
@@ -192,6 +218,11 @@ impl SubscriberList {
             let seat = format_seat(self.texts, hall, seat);
             self.texts.with2("renewals-seat-taken", "seat", seat, "when", self.date_name(&date))
         });
+        let ticketed = row
+            .ticketed_dates
+            .iter()
+            .map(|date| self.texts.with("subscribers-has-other-tickets", "when", self.date_name(date)));
+        let taken = ticketed.chain(taken);
         let missing = row.open_renewal().map(|renewal| renewal.missing_seats).filter(|number| *number > 0);
         taken
             .chain(missing.map(|number| self.texts.with("renewals-seats-missing", "number", number)))
@@ -202,9 +233,11 @@ impl SubscriberList {
 impl Subscriber {
     pub(super) fn matches(&self, filter: &str) -> bool {
         match filter {
-            "" => true,
+            "" | "all" => true,
             "conflict" => {
-                !self.taken_seats().is_empty() || self.open_renewal().is_some_and(Renewal::has_conflicts)
+                !self.taken_seats().is_empty()
+                    || !self.ticketed_dates.is_empty()
+                    || self.open_renewal().is_some_and(Renewal::has_conflicts)
             }
             "no-ticket" => self.dates_without_ticket().next().is_some(),
             status => self.status == status,
@@ -220,12 +253,13 @@ impl Subscriber {
         }
     }
 
-    /// Leaves out the added dates on which the seats were released.
+    /// Leaves out the added dates on which the seats were released, or for which the subscriber has other tickets.
     pub(super) fn dates_without_ticket(&self) -> impl Iterator<Item = PerformanceId> {
         let dates = self.added_dates.iter();
         dates
             .filter(|date| matches!(date.1, AddedDateStatus::Kept(_) | AddedDateStatus::Reserved))
             .map(|date| date.0)
+            .filter(|date| !self.ticketed_dates.contains(date))
     }
 
     fn taken_seats(&self) -> Vec<(PerformanceId, SeatOrArea)> {

@@ -27,7 +27,9 @@ pub use renewals::{
     advance_renewals, erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal,
     release_renewal, renewal_page,
 };
-pub use subscribers::{give_added_date, list_subscriptions, release_added_date, take_added_date};
+pub use subscribers::{
+    find_other_tickets, give_added_date, list_subscriptions, release_added_date, take_added_date,
+};
 
 use super::SalesService;
 use super::baskets::basket_problem;

@@ -1,5 +1,9 @@
 //! Listing subscriptions, and their seats on the dates that a series gained.
 
+use std::collections::BTreeSet;
+
+use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::revenue::try_for_each_order;
 use marquee_compile_once::compile_once;
 use marquee_ledger::packages::{
     ActiveSubscription, AddedDateRequest, AddedDateStatus, PackageAction, RENEWALS_PER_STEP,
@@ -36,6 +40,35 @@ pub async fn list_subscriptions(
     Ok(subscriptions)
 }
 
+/// Returns the first orders of those `subscriptions` that already have tickets for an added date: by an exchange, or in
+/// another purchase with the same e-mail address. Runs on the venue's leader, and checks no permission.
+///
+/// # Errors
+/// If reading the ledger fails.
+pub fn find_other_tickets(
+    context: &RequestContext,
+    performance: PerformanceId,
+    subscriptions: &[ActiveSubscription],
+) -> Result<BTreeSet<OrderId>, Failure> {
+    let state = context.replica().snapshot()?;
+    let ledger = state.ledger()?;
+    let mut found: BTreeSet<OrderId> = BTreeSet::new();
+    let mut emails: BTreeSet<String> = BTreeSet::new();
+    try_for_each_order(&ledger, performance, |order| {
+        let sale = ledger.order_extension(order.id)?.package;
+        if order.valid_tickets().next().is_some() && sale.as_ref().is_none_or(|sale| sale.added_to.is_none())
+        {
+            found.extend(sale.and_then(|sale| sale.orders.first().map(|first| first.1)));
+            emails.insert(order.buyer.email.to_lowercase());
+        }
+        Ok(())
+    })?;
+    emails.remove("");
+    let buyers = subscriptions.iter().filter(|known| emails.contains(&known.buyer.email.to_lowercase()));
+    found.extend(buyers.map(|known| known.first_order));
+    Ok(found)
+}
+
 /// Gives a subscriber their seats on an added date for free, or reserves them for sale at a till.
 ///
 /// # Errors
@@ -56,7 +89,8 @@ pub async fn take_added_date(
     submit(context.replica(), key, id, PackageAction::TakeAddedDate(request)).await.map(drop)
 }
 
-/// Gives an added date to up to 200 subscribers whose seats are all kept on it. Repeating the call continues.
+/// Gives an added date to up to 200 subscribers whose seats are all kept on it, and who have no other tickets for it.
+/// Repeating the call continues.
 ///
 /// # Errors
 /// As for [`take_added_date`]. The earlier subscribers keep their tickets.
@@ -70,6 +104,8 @@ pub async fn give_added_date(
     let mut subscriptions = list_subscriptions(context, id).await?;
     let kept = (performance, AddedDateStatus::Kept(Vec::new()));
     subscriptions.retain(|subscription| subscription.added_dates.contains(&kept));
+    let ticketed = find_other_tickets(context, performance, &subscriptions)?;
+    subscriptions.retain(|subscription| !ticketed.contains(&subscription.first_order));
     subscriptions.truncate(GIFTS_MAX);
     for subscription in subscriptions {
         take_added_date(context, None, id, subscription.first_order, performance, true).await?;
