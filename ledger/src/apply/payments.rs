@@ -299,6 +299,7 @@ impl LedgerEntry<'_> {
         {
             held.lines.clone_from(&ordered.lines);
         }
+        self.end_canceled_link_holds(order.hold, hold)?;
         self.remove_hold(order.hold, hold)
     }
 

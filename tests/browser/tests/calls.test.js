@@ -270,8 +270,7 @@ test("a theater's clerk answers five calls from the search box", async (t) => {
   await t.test("a subscriber without e-mail", async () => {
     await searchAtTill("+1 312 555 0122");
     await shows(top().getByTestId("subscribers"), "Mabel Okoro");
-    await press(top(), "Send payment link");
-    await press(top(), "Send payment link");
+    await press(top(), "Show payment link");
     await shows(top(), "has no e-mail address");
     await press(top(), "Close");
     await searchAtTill("Okoro");

@@ -82,15 +82,31 @@ impl LedgerEntry<'_> {
     /// Rejects a sale of `holds` that has only a part of a payment link. It may lack canceled performances.
     pub(in crate::apply) fn check_whole_links<'h>(
         &mut self,
-        holds: impl Iterator<Item = (HoldId, &'h Hold)> + Clone,
+        holds: impl Iterator<Item = (HoldId, &'h Hold)>,
     ) -> Result<(), ApplyError> {
-        for (id, hold) in holds.clone() {
+        let listed: Vec<(HoldId, &Hold)> = holds.collect();
+        for &(id, hold) in &listed {
             for (other, held) in self.other_link_holds(id, hold)? {
-                if holds.clone().all(|(listed, _hold)| listed != other)
+                if listed.iter().all(|(known, _hold)| *known != other)
                     && self.inventory(held.performance)?.offer.status == PerformanceStatus::Scheduled
                 {
                     return Err(invalid_refusal("the reservations of a payment link must be paid together"));
                 }
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the reservations that a link keeps for canceled performances, so that the caller's details stay only with the
+    /// orders. Call it before a hold that is sold is removed.
+    pub(in crate::apply) fn end_canceled_link_holds(
+        &mut self,
+        id: HoldId,
+        hold: &Hold,
+    ) -> Result<(), FatalError> {
+        for (other, held) in self.other_link_holds(id, hold)? {
+            if self.inventory_mut(held.performance)?.offer.status == PerformanceStatus::Cancelled {
+                self.free_hold(other, &held)?;
             }
         }
         Ok(())

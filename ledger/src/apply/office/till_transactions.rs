@@ -251,6 +251,7 @@ impl LedgerEntry<'_> {
             SeatSource::Free | SeatSource::Allotted(_) => (FREE_SEAT, HoldId(order.0)),
             SeatSource::Reserved(id, hold, name) => {
                 self.inherit_hold_contact(performance, id, order)?;
+                self.end_canceled_link_holds(id, &hold)?;
                 self.remove_hold(id, &hold)?;
                 if made.buyer.name.is_empty() {
                     made.buyer.name = name;

@@ -112,6 +112,7 @@ fn the_rest_of_a_series_can_be_paid_after_a_cancellation() {
     let placed = shop.place(checkout(&holds[1..], "ann")).unwrap();
     shop.capture(&placed);
     assert_eq!(shop.seat_letters(2), "b....");
+    assert!(shop.0.read(|reader| reader.reservations(performance(0))).unwrap().is_empty());
 }
 
 #[test]

@@ -68,7 +68,7 @@
  */
 
 /** @typedef {{id: string, name: string, min_events: ?number, has_renewals: boolean, performance_ids: string[], prices: Performance["prices"], renewal?: Renewal}} Package */
-/** @typedef {{id: string, name: string, seats: {id: string, place: string, concession: string}[]}} Renewal */
+/** @typedef {{id: string, name: string, email?: string, seats: {id: string, place: string, concession: string}[]}} Renewal */
 /** @typedef {Renewal & Partial<Customer> & {package_id: string, package_name: string}} Subscriber */
 /** @typedef {{phone?: string, address?: string, note?: string}} Contact */
 /** @typedef {{name: string, email: ?string, contact: Contact, is_similar?: boolean}} Customer */

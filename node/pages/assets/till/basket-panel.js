@@ -105,7 +105,7 @@ export class BasketPanel {
       handed ? make("p", { class: "till-figure good" }, make("span", {}, amount < 0 ? t("till-pay-out") : t("till-change")), money(handed, currency)) : null,
       aside(money(amount, currency), tenderLabel(receipt), sold && purchaseNumber(receipt), usedWords(receipt), receipt.note),
       row(receipt.card_due ? null : button(t("till-reprint"), reprint, { key: "P" }), sold && counter.till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt), { key: "V" }) : null),
-      ...receiptLines(receipt)));
+      ...receiptLines(counter, receipt)));
   }
 
   /** @param {import("./basket.js").Line} line */

@@ -65,11 +65,11 @@ export function askForLink(counter, { id, name, email }, onSent) {
 }
 
 /** @param {Counter} counter @param {string} packageId @param {Renewal} renewal @param {() => void} [onSent] */
-export function askForRenewalLink(counter, packageId, { id, name, seats }, onSent) {
-  dialog(name, [make("p", {}, t("till-link-renewal")), aside(...seats.map(({ place }) => place))], {
-    submit: t("till-link-send"),
-    act: () => sendLink(counter, name, `${counter.till.path}/renewal-links`, { package_id: packageId, renewal_id: id }).then(onSent),
-  });
+export function askForRenewalLink(counter, packageId, { id, name, email, seats }, onSent) {
+  const act = () => sendLink(counter, name, `${counter.till.path}/renewal-links`, { package_id: packageId, renewal_id: id }).then(onSent);
+  // Nothing is sent without an e-mail address, so there is nothing to confirm.
+  if (!email) return act();
+  dialog(name, [make("p", {}, t("till-link-renewal")), aside(...seats.map(({ place }) => place))], { submit: t("till-link-send"), act });
 }
 
 function hoursField() {

@@ -2,6 +2,7 @@
 
 import { Refused } from "../api.js";
 import { make } from "../elements.js";
+import { dateWords } from "../office/dates.js";
 import { aside, count, dialog, entry, explain, field } from "../office/forms.js";
 import { language, t } from "../texts.js";
 import { digitsOf, money } from "../words.js";
@@ -55,11 +56,16 @@ function mergeOrderFees(items) {
   return merged;
 }
 
-/** A receipt's tickets, further lines, tax and payments. @param {Receipt} receipt */
-export function receiptLines(receipt) {
+/** A receipt's tickets, further lines, tax and payments. @param {Counter} counter @param {Receipt} receipt */
+export function receiptLines({ dates, till }, receipt) {
   const { sold, returned, tender, cash, card, rounding, currency, gift_cards: giftCards, parts = [sold ?? returned] } = { ...receipt, ...receipt.basket };
   const priced = (/** @type {string} */ name, /** @type {number} */ amount) => aside(name, money(amount, currency));
-  const items = parts.flatMap((traded) => (traded?.items ?? []).flatMap((item) => [
+  const heading = (/** @type {string} */ performance) => {
+    const date = parts.length > 1 && dates.find(({ id }) => id === performance);
+    return date ? make("p", { class: "small strong" }, dateWords(till.office, date)) : null;
+  };
+  const items = parts.flatMap((traded) => (traded?.items ?? []).flatMap((item, nth) => [
+    nth === 0 ? heading(traded.performance_id) : null,
     priced((item.kind === "ticket" && traded.places[item.ticket]?.place) || itemName(item), item.list_price),
     item.discount > 0 ? priced((item.kind === "ticket" && item.name) || t("till-discount"), -item.discount) : null,
   ]));

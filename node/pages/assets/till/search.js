@@ -47,7 +47,9 @@ export function findBookings(counter) {
       pages.push(await readMatches(counter, { q, limit: String(PAGE_SIZE), all_performances: String(q !== ""), per_purchase: "true", ...(date && { performance_id: date.id }), ...(cursor && { cursor }) }));
     } while (pages.at(-1).next && count() < wanted && pages.length < earlier.length + PAGES_MAX && q === typed() && found.isConnected);
     const further = pages.at(-1).next ? [aside(t("till-find-more")), button(t("till-find-further"), () => find(pages))] : [];
-    return [...results(counter, pages, () => find()), ...further];
+    // An imported card's code can be short. Trying every search as a code would use up the clerk's wrong codes.
+    const asCard = count() === 0 && /\d/.test(q) && !q.includes("@") ? button(t("till-find-as-card"), findCard) : null;
+    return [...results(counter, pages, () => find()), ...further, asCard];
   });
   const findCard = () => show(async () => {
     try {
@@ -121,5 +123,5 @@ function subscriberEntry(counter, subscriber) {
     await renew(counter, packages.find(({ id }) => id === subscriber.package_id), subscriber);
   };
   const details = [subscriber.is_similar && t("till-similar"), subscriber.package_name, ...subscriber.seats.map(({ place }) => place), ...contactWords(subscriber), subscriber.contact?.note];
-  return entry(subscriber.name, details, button(t("till-renew"), start), button(t("till-link-send"), () => askForRenewalLink(counter, subscriber.package_id, subscriber)));
+  return entry(subscriber.name, details, button(t("till-renew"), start), button(subscriber.email ? t("till-link-send") : t("till-link-show"), () => askForRenewalLink(counter, subscriber.package_id, subscriber)));
 }
