@@ -1,16 +1,19 @@
 //! `/organizer/venues/{id}/reports`: a venue's box office reports for a period, and their exports.
 
+use std::collections::BTreeMap;
+
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use marquee_http::extract::{Id, Query};
 use marquee_http::{App, Problem};
-use marquee_ledger::{OrganizationId, VenueId};
+use marquee_ledger::{AccountId, OrganizationId, VenueId};
 use marquee_services::office::venue_report::{self, PeriodReport};
 use marquee_services::report_params::ReportPeriod;
 use marquee_state::catalog::entity::Venue;
 use serde::Deserialize;
 
+use super::super::support::staff_names::load_account_names;
 use super::super::web::visit::{NavItem, PageContext, PageLayout};
 use super::access::OrganizerContext;
 use super::localizer::Localizer;
@@ -20,8 +23,16 @@ use super::view_models::Breadcrumb;
 /// Maximum number of rows that the page shows for each report. Exports have all rows.
 const SHOWN_ROWS_MAX: usize = 200;
 /// The last column appears only if the period has a payout, so that the download keeps its released layout.
-const CLERK_COLUMNS: &[&str] =
-    &["clerk", "voided_tickets", "voided", "returned_tickets", "returned", "comps", "currency", "paid_out"];
+const CLERK_COLUMNS: &[&str] = &[
+    "clerk",
+    "voided_tickets",
+    "voided",
+    "returned_tickets",
+    "returned",
+    "comps",
+    "currency",
+    "refunds_paid_out",
+];
 
 #[derive(Template)]
 #[template(path = "organizer/reports.html")]
@@ -76,9 +87,14 @@ pub(super) async fn show_reports(
     let organizer = OrganizerContext::authorize(page_context)?;
     let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
     let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
+    let names = load_clerk_names(&organizer.page_context, &report).await;
     let sections = [ReportKind::Closings, ReportKind::Clerks, ReportKind::Takings, ReportKind::Resellers]
         .map(|kind| {
-            ReportSection::new(&organizer.localizer, kind.table(&report), &kind.rows(app, &venue, &report))
+            ReportSection::new(
+                &organizer.localizer,
+                kind.table(&report),
+                &kind.rows(app, &venue, &report, &names),
+            )
         });
     let (name, path) = (&venue.facts.name, format!("/organizer/venues/{id}"));
     organizer.page_context.render(&ReportsPage {
@@ -103,7 +119,17 @@ pub(super) async fn export_report(
     let organizer = OrganizerContext::authorize(page_context)?;
     let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
     let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
-    Ok(kind.table(&report).respond(Format::from_uri(&uri), kind.rows(app, &venue, &report)))
+    let names = load_clerk_names(&organizer.page_context, &report).await;
+    Ok(kind.table(&report).respond(Format::from_uri(&uri), kind.rows(app, &venue, &report, &names)))
+}
+
+/// A receipt names an organizer or operator who worked the till by their account id.
+async fn load_clerk_names(page_context: &PageContext, report: &PeriodReport) -> BTreeMap<AccountId, String> {
+    let figures = &report.figures;
+    let closers = figures.closings.iter().map(|closing| &closing.receipt.clerk);
+    let clerks = closers.chain(figures.clerks.keys().map(|(clerk, _currency)| clerk));
+    let accounts: Vec<AccountId> = clerks.filter_map(|clerk| clerk.parse().ok()).collect();
+    load_account_names(page_context, accounts.into_iter()).await
 }
 
 impl ReportKind {
@@ -149,7 +175,16 @@ impl ReportKind {
         }
     }
 
-    fn rows(self, app: &App, venue: &Venue, report: &PeriodReport) -> Vec<Row> {
+    fn rows(
+        self,
+        app: &App,
+        venue: &Venue,
+        report: &PeriodReport,
+        names: &BTreeMap<AccountId, String>,
+    ) -> Vec<Row> {
+        let clerk_name = |clerk: &String| {
+            Cell::text(clerk.parse::<AccountId>().ok().and_then(|id| names.get(&id)).unwrap_or(clerk))
+        };
         let (figures, mut rows) = (&report.figures, Vec::new());
         match self {
             Self::Closings => {
@@ -160,7 +195,7 @@ impl ReportKind {
                         Cell::LocalTime(receipt.at_ms, report.zone.clone()),
                         Cell::Integer(closing.till.number().into()),
                         Cell::Integer(receipt.session.into()),
-                        Cell::text(&receipt.clerk),
+                        clerk_name(&receipt.clerk),
                         money(session.drawer_balance()),
                         money(receipt.amount),
                         money(closing.difference()),
@@ -173,7 +208,7 @@ impl ReportKind {
             Self::Clerks => {
                 for ((clerk, currency), totals) in &figures.clerks {
                     let mut row = vec![
-                        Cell::text(clerk),
+                        clerk_name(clerk),
                         Cell::Integer(totals.voided_tickets),
                         Cell::Money(totals.voided, *currency),
                         Cell::Integer(totals.returned_tickets),

@@ -2,6 +2,7 @@
 
 use marquee_config::Settings;
 use marquee_ledger::OfficeId;
+use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use super::baskets::{printed_code, printout};
@@ -56,7 +57,10 @@ async fn voids_returns_and_payouts_without_seats_reach_the_report_and_the_closin
     assert!(takings["seller_id"].is_string() && takings["cash"] == 3_000, "{takings}");
     let path = format!("/organizer/venues/{venue}/reports.csv?report=clerks&from=2020-01-01");
     let export = organizer_browser(&show.house).get(&path).await;
-    assert!(body_text(&export).contains(",paid_out\r\nKim,0,200.00,0,30.00,0,USD,45.00\r\n"), "{export:?}");
+    assert!(
+        body_text(&export).contains(",refunds_paid_out\r\nKim,0,200.00,0,30.00,0,USD,45.00\r\n"),
+        "{export:?}"
+    );
     show.close().await;
 }
 
@@ -101,5 +105,25 @@ async fn a_clerk_can_neither_print_nor_guess_the_codes_of_others() {
     clerk.send("POST", &trades, pay("245")).await.assert_problem(429, "gift-card-guesses");
     clerk.post(&trades, pay(generated)).await;
     organizer.post(&trades, pay("245")).await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_operators_exchange_in_the_session_of_the_sale_is_a_return_under_their_name() {
+    let (show, office, _organizer, clerk) = set_up_box_office(Settings::default()).await;
+    // The fixture's organizer has no account, and so no name.
+    let session = show.sign_up("olga@example.com", "Olga").await;
+    let account = show.get("/v1/accounts/me", &[("authorization", &session)]).await.json();
+    let bearer = show.bearer(expect_str(&account["id"]).parse().unwrap(), &[Role::Operator]);
+    let operator = OfficeClient { bearer, ..clerk.clone() };
+    let booking = clerk.sell(office, show.performance, 1).await;
+    let back = json!({"booking_id": booking["id"], "reason": "Another seat"});
+    let sale = best_seats_sale(show.performance, 1);
+    let exchange = json!({"is_exchange": true, "sale": sale, "return": back, "tender": "cash"});
+    operator.post(&till_path(office, "/trades"), exchange).await;
+    let venue = show.house.app.selling.performance(show.performance).unwrap().venue;
+    let path = format!("/organizer/venues/{venue}/reports.csv?report=clerks&from=2020-01-01");
+    let export = body_text(&organizer_browser(&show.house).get(&path).await).to_owned();
+    assert!(export.contains("Olga,0,0.00,1,45.00,0,USD"), "{export}");
     show.close().await;
 }

@@ -9,7 +9,7 @@ use marquee_ledger::{FatalError, Order, TillId};
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Reversals {
-    /// The price of the tickets and cards that were returned in the session that sold them.
+    /// The price of the tickets and cards that were returned, but not exchanged, in the session that sold them.
     pub voided: i64,
     /// The price of all other returned tickets and cards, including exchanges.
     pub returned: i64,
@@ -53,13 +53,14 @@ impl Reversals {
         }
         let sold = receipt.ticket_order_id().map(|id| ledger.office_order(till.office(), id)).transpose()?;
         let is_undone = matches!(sold, Some(None));
-        let is_void = is_undone || is_sold_in_session(ledger, till, receipt.session, order.as_ref())?;
+        let is_exchange = sold.flatten().is_some_and(|sold| sold.replacement().is_some());
+        let is_void =
+            is_undone || (!is_exchange && is_sold_in_session(ledger, till, receipt.session, order.as_ref())?);
         *(if is_void { &mut self.voided } else { &mut self.returned }) += lines.price();
         if order.as_ref().is_some_and(Order::is_card_sale) {
             self.cards += lines.price();
         }
-        let is_exchange = is_undone || sold.flatten().is_some_and(|sold| sold.replacement().is_some());
-        if !is_exchange {
+        if !is_undone && !is_exchange {
             self.paid_out += earlier_refunds(ledger, till, receipt.number, lines)?;
         }
         Ok(is_void)
