@@ -195,6 +195,9 @@ impl ApiFixture {
                 "prices": [{"category": "best", "concession": "adult", "amount": 6_000}],
             }),
             "TillBasketSaleForm" => json!({"tickets": [self.schema_value("SaleForm")]}),
+            "TillPaymentLinkForm" => {
+                json!({"sale": {"tickets": [self.schema_value("SaleForm")], "name": "Eve", "email": "eve@example.com"}})
+            }
             "CardHoldForm" => json!({"amount": 1000}),
             "PromoCodeForm" => json!({"code": "SPRING", "percent_off": "20"}),
             "AreaPlaces" => json!({"area": self.seats["areas"][0]["id"], "quantity": 1}),

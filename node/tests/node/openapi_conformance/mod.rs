@@ -193,6 +193,8 @@ async fn validation_matches_the_openapi_document() {
             path.contains("/sessions") || path.ends_with("/roles"),
             *method == "delete",
             path.ends_with("cancellation"),
+            // A payment link takes only some baskets, so their schemas must be tested in a trade or quote.
+            path.ends_with("/payment-links"),
         )
     });
     let (mut mistakes, mut excused, mut asked) = (BTreeSet::new(), BTreeSet::new(), 0);
