@@ -151,6 +151,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-package-new", path: () => "/organizer/packages/new" },
   { name: "organizer-package", path: async (world) => `/organizer/packages/${(await world.season()).series}` },
   { name: "organizer-renewals", path: async (world) => `/organizer/packages/${(await world.season()).series}/renewals` },
+  { name: "organizer-subscriber", path: async (world) => (await world.season()).subscriber },
   { name: "organizer-subscriber-import", path: async (world) => `/organizer/packages/${(await world.season()).series}/renewals/import` },
   { name: "organizer-default-terms", path: () => "/organizer/terms" },
   { name: "organizer-price-list", path: async (world) => `/organizer/price-lists/${await world.priceList()}` },

@@ -9,7 +9,8 @@ const SUBSCRIBERS = ["Ada Abbott,ada@example.org", "Ada Abbott,ada@example.org",
 const WEEK_MS = 7 * 86_400_000;
 
 /**
- * Gives the series a renewal period and subscribers. Returns the packages' ids, one renewal link and the path of one subscriber's order. Can be repeated.
+ * Gives the series a renewal period and subscribers. Can be repeated. Returns the packages' ids, one renewal link, and the
+ * paths of a subscriber's order and of an imported subscriber's page.
  * @param {Awaited<ReturnType<typeof import("./marquee.js").startMarquee>>} node
  */
 export async function openRenewals(node) {
@@ -29,7 +30,9 @@ export async function openRenewals(node) {
   });
   assert.ok(imported.ok, await imported.text());
   const list = await fetch(`${node.url}/organizer/packages/${series.id}/renewals`, { headers: { cookie: `marquee_access=${token}` } });
-  const [link] = (await list.text()).match(/\/packages\/\w+\/renewal\?[^"]+/);
+  const html = await list.text();
+  const [link] = html.match(/\/packages\/\w+\/renewal\?[^"]+/);
+  const [subscriber] = html.match(/\/organizer\/packages\/\w+\/renewals\/\w+\/customer/);
 
   const guest = api(node.url);
   const performances = [{ performance_id: series.remaining_performance_ids[0], selection: { best_available: { quantity: 2 } } }];
@@ -39,5 +42,5 @@ export async function openRenewals(node) {
   });
   await eventually("the season ticket to be booked", async () => (await organizer("GET", `/v1/bookings/${id}`)).status === "booked");
   const order = `/organizer/orders/${id}`;
-  return { series: series.id, choice: choice.id, link, order };
+  return { series: series.id, choice: choice.id, link, order, subscriber };
 }
