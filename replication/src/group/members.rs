@@ -172,7 +172,7 @@ pub(super) async fn set_members(
     let known: BTreeSet<NodeId> = current.voters.union(&current.learners).copied().collect();
     for node in voters.union(&learners).filter(|node| !known.contains(node)) {
         let joined = raft.add_learner(*node, BasicNode::new(""), false).await;
-        joined.map_err(to_membership_error)?;
+        wait_for_metrics(raft, joined.map_err(to_membership_error)?.log_id.index).await?;
     }
     let joining: BTreeSet<NodeId> = voters.difference(&current.voters).copied().collect();
     wait_for_catch_up(raft, options, &voters, &joining).await?;
@@ -180,13 +180,23 @@ pub(super) async fn set_members(
     if current.is_changing || current.voters != voters {
         enter_joint_configuration(raft, &voters).await?;
         let changed = raft.change_membership(ChangeMembers::ReplaceAllVoters(voters.clone()), true).await;
-        changed.map_err(to_membership_error)?;
+        wait_for_metrics(raft, changed.map_err(to_membership_error)?.log_id.index).await?;
     }
     let leaving: BTreeSet<NodeId> =
         effective_members(raft).learners.into_iter().filter(|node| !learners.contains(node)).collect();
     if !leaving.is_empty() {
         let changed = raft.change_membership(ChangeMembers::RemoveNodes(leaving), true).await;
-        changed.map_err(to_membership_error)?;
+        wait_for_metrics(raft, changed.map_err(to_membership_error)?.log_id.index).await?;
+    }
+    Ok(())
+}
+
+/// Waits until the metrics include the membership entry at `index`. Raft can acknowledge a change before it publishes
+/// them, and both the next step and the caller read the members from there.
+async fn wait_for_metrics(raft: &GroupRaft, index: u64) -> Result<(), MembershipChangeError> {
+    let mut metrics = raft.metrics();
+    while replicated_log_length(metrics.borrow_and_update().membership_config.log_id().as_ref()) <= index {
+        metrics.changed().await.map_err(|_stopped| MembershipChangeError::Stopped)?;
     }
     Ok(())
 }
