@@ -4,10 +4,10 @@
 //! An interrupted removal is planned again from the remaining rows.
 //!
 //! The id counter and the hash chain continue, so no order id, booking number or ticket code is issued twice. The
-//! `kinds!` list in `office/rows.rs` and `apply/sandbox.rs` decide which rows stay.
+//! `kinds!` list in `office/rows.rs` and `apply/imports/sandbox.rs` decide which rows stay.
 //!
 //! [Imported orders](crate::imported_orders) are real. They keep their ids and the state of their tickets, so no barcode
-//! or ticket code starts or stops working. Only their money is booked again, in `apply/kept_imports.rs`.
+//! or ticket code starts or stops working. Only their money is booked again, in `apply/imports/kept_imports.rs`.
 //! Imported cards are real too. They keep their codes and blocks, and return to their imported or last
 //! corrected balances.
 

@@ -2,7 +2,7 @@
 //!
 //! A commit saves the other orders of the purchase, so callers must not keep a second one in memory.
 
-use super::history::Cause;
+use super::after_sales::history::Cause;
 use super::state_updates::{FREE_SEAT, booked_by, without_prices};
 use super::{ApplyError, LedgerEntry};
 use crate::change::{OrderNotice, SellerEvent, TicketNotice};

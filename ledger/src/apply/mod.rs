@@ -10,120 +10,43 @@
 //!
 //! | module | responsibility |
 //! |---|---|
-//! | `performances` | layouts, performances, terms and kills |
-//! | `sellers` | the seller of each event |
-//! | `seat_selection` | choosing seats |
-//! | `pricing` | order lines, repricing and the checkout form |
-//! | `promo_codes`, `code_access`, `code_returns`, `declined_holds` | promo codes and their counters; presales and held-back seats; uses after a cancellation or a decline |
-//! | `holds`, `orders`, `payments`, `sales`, `refunds` | the purchase lifecycle |
-//! | `baskets` | several holds with one expiry and one payment |
-//! | `stock` | the quantities of tiers and add-ons |
-//! | `ticket_limits` | the tickets that count toward a person's limit |
-//! | `hold_resizing` | changing the number of a hold's standing tickets |
-//! | `hold_preview` | predicting "sold out" and "not on sale yet" without applying a command |
-//! | `gateway_updates`, `gateway_calls` | gateway-initiated refunds and disputes; the gateway call log |
-//! | `commit` | writing the money of a purchase |
-//! | `legacy` | the frozen money rules of lower feature levels |
-//! | `debts`, `bank_payments` | failed refunds and invoices; recorded payments |
-//! | `bank_transfers`, `comps` | orders that are paid later, and an organizer's free tickets |
-//! | `card_products` | offering and holding gift cards and passes |
-//! | `imported_orders` | orders that another system sold |
-//! | `documents` | receipts, invoices and credit notes |
-//! | `history` | checking the rule table, and recording who changed an order |
-//! | `exchanges` | swapping tickets |
-//! | `ticket_transfers` | ticket transfers |
-//! | `buyer_changes`, `account_linking` | changing an order's buyer; linking guest orders to an account |
-//! | `attendance_confirmations` | attendance confirmations after a rescheduling |
-//! | `anonymization` | removing personal data |
-//! | `order_recovery` | recovering orders from a diverged replica |
-//! | `rollbacks` | skipping lost ids and pausing sales after a restore |
-//! | `discarded` | adopting the changes that a restore discarded |
-//! | `lost_payments`, `lost_exchanges` | booking the payments, refunds and exchanges that a rollback lost |
-//! | `purchase_import` | booking the money of orders from another history |
-//! | `accounting`, `periods` | the accounting journal and its periods |
-//! | `statements` | fees, payouts and other money without an order |
-//! | `sales_totals`, `campaigns` | sales totals; the campaigns of orders |
-//! | `waiting_rooms` | waiting rooms and their passes |
-//! | `waitlist`, `party_seating` | waiting parties and their offers |
+//! | `performances` | layouts, performances, terms, kills, stock, sellers and waiting rooms |
+//! | `holds` | choosing, pricing and holding seats; promo codes, ticket limits and waitlists |
+//! | `checkout` | orders, baskets and comps, and booking the sale |
+//! | `payments` | gateway results, bank transfers, disputes and debts |
+//! | `after_sales` | refunds, exchanges, ticket transfers, corrections and an order's history |
+//! | `gift_cards` | gift cards, credit and passes |
+//! | `packages` | season tickets and renewals |
 //! | `office` | tills, doors and allotments |
-//! | `on_sales` | signals and outcomes of on-sales |
+//! | `books` | the accounting journal, documents and sales totals |
+//! | `privacy` | erasing personal data and withdrawing consent |
+//! | `imports` | orders from another system or history; removing sandbox sales |
+//! | `recovery` | orders and money that a restore or a diverged replica lost |
 //! | `migration` | moving venues between groups |
+//! | `legacy` | the frozen money rules of lower feature levels |
+//! | `commit` | writing the money of a purchase |
 //! | `state_updates` | state updates shared by several commands |
 //!
 //! **Invariant**: the in-memory state matches the tables after `finish`. If any call returns [`FatalError`],
 //! memory may be ahead of the tables. The caller must then abort the transaction and reopen the ledger before
 //! using it again.
 
-mod account_linking;
-mod accounting;
-mod anonymization;
-mod answers;
-mod attendance_confirmations;
-mod bank_payments;
-mod bank_transfers;
-mod basket_fees;
-mod baskets;
-mod buyer_changes;
-mod campaigns;
-mod card_balances;
-mod card_checkout;
-mod card_corrections;
-mod card_products;
-mod cards;
-mod code_access;
-mod code_returns;
+mod after_sales;
+mod books;
+mod checkout;
 mod commit;
-mod comps;
-mod contact;
-mod debts;
-mod declined_holds;
-mod discarded;
-mod documents;
-mod erased_tables;
-mod exchanges;
-mod follow_up;
-mod gateway_calls;
-mod gateway_updates;
-mod history;
-mod hold_preview;
-mod hold_resizing;
+mod gift_cards;
 mod holds;
-mod imported_orders;
-mod invoices;
-mod kept_imports;
+mod imports;
 pub(crate) mod legacy;
-mod lost_exchanges;
-mod lost_payments;
-mod marketing;
 mod migration;
 mod office;
-mod on_sales;
-mod order_checks;
-mod order_recovery;
-mod orders;
 mod packages;
-mod party_seating;
 mod payments;
 mod performances;
-mod periods;
-mod pricing;
-mod promo_codes;
-mod purchase_import;
-mod refunds;
-mod remaining_dates;
-mod rollbacks;
-mod sales;
-mod sales_totals;
-mod sandbox;
-mod seat_selection;
-mod sellers;
+mod privacy;
+mod recovery;
 mod state_updates;
-mod statements;
-mod stock;
-mod ticket_limits;
-mod ticket_transfers;
-mod waiting_rooms;
-mod waitlist;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -132,11 +55,12 @@ use marquee_schema::{Extends, Level};
 use redb::WriteTransaction;
 use serde::Serialize;
 
-use self::gateway_updates::GatewayUpdate;
-use self::history::Cause;
-pub use self::hold_preview::HoldPreview;
+use self::after_sales::history::Cause;
+pub use self::holds::hold_preview::HoldPreview;
 use self::legacy::Steps;
 pub(crate) use self::office::RESERVATION_HOLDER;
+use self::payments::gateway_updates::GatewayUpdate;
+use self::performances::stock;
 use crate::cache::LedgerCache;
 use crate::change::Change;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request, RequestKey, Secret};

@@ -2,8 +2,8 @@
 
 use redb::ReadableTable;
 
-use super::erased_tables::Erased;
 use super::office::RESERVATION_HOLDER;
+use super::privacy::erased_tables::Erased;
 use super::{ApplyError, LedgerEntry};
 use crate::basket::JoinedHold;
 use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};

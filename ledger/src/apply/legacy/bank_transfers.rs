@@ -6,9 +6,9 @@
 //! | followed by | +amount | −total | | −overpayment |
 //! | payment recorded, seats unavailable | +amount | | | −amount |
 
-use crate::apply::debts::{INVOICE_MAX, invalid_payment};
-use crate::apply::history::Cause;
-use crate::apply::payments::{CaptureTiming, SeatAvailability};
+use crate::apply::after_sales::history::Cause;
+use crate::apply::payments::debts::{INVOICE_MAX, invalid_payment};
+use crate::apply::payments::payment_results::{CaptureTiming, SeatAvailability};
 use crate::apply::state_updates::{FREE_SEAT, held_by};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::bank_transfer::{

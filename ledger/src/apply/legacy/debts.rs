@@ -7,9 +7,9 @@
 //! | invoice paid | +amount | −open part | −part that was written off | −overpayment |
 //! | invoice written off | | −amount | +amount | |
 
-use crate::apply::debts::{INVOICE_MAX, find_debt, invalid_payment};
-use crate::apply::history::Cause;
-use crate::apply::payments::CaptureTiming;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::payments::debts::{INVOICE_MAX, find_debt, invalid_payment};
+use crate::apply::payments::payment_results::CaptureTiming;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::Outcome;

@@ -1,11 +1,11 @@
 //! Chooses between the [frozen](super) and the current rules for money. Each `by_level!` line defines a method
 //! that calls the first of two others below feature level 15, and the second from then on.
 
+use crate::apply::after_sales::history::Cause;
+use crate::apply::after_sales::refunds::Refunded;
 use crate::apply::commit::SeatRelease;
-use crate::apply::gateway_updates::GatewayUpdate;
-use crate::apply::history::Cause;
-use crate::apply::payments::CaptureTiming;
-use crate::apply::refunds::Refunded;
+use crate::apply::payments::gateway_updates::GatewayUpdate;
+use crate::apply::payments::payment_results::CaptureTiming;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::CancellingParty;
 use crate::debts::{Debt, DebtAction};

@@ -14,7 +14,7 @@
 //! | negative balance refunded | | +balance | | −balance |
 
 use crate::apply::LedgerEntry;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
 use crate::change::{OrderNotice, TicketNotice};
 use crate::command::PricedSeat;
 use crate::error::FatalError;

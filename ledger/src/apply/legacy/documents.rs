@@ -1,7 +1,7 @@
 //! The amounts of documents, derived from an order's postings.
 
 use crate::apply::LedgerEntry;
-use crate::apply::documents::is_plain_sale;
+use crate::apply::books::documents::is_plain_sale;
 use crate::documents::amounts::{
     GOODWILL_POSITION, RETAINED_POSITION, line_of, negate, original_lines, sold_lines, total,
 };

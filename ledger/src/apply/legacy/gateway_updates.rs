@@ -18,8 +18,8 @@
 //! Below feature level 9, amounts are capped at the gateway balance, a lost dispute is final and only blocks the
 //! tickets, and a failed refund is not owed. Reporting such a lost dispute again at level 9 corrects it.
 
-use crate::apply::gateway_updates::GatewayUpdate;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::payments::gateway_updates::GatewayUpdate;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::{OrderNotice, SellerEvent, TicketNotice};
 use crate::command::Outcome;

@@ -8,8 +8,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::apply::history::Cause;
-use crate::apply::lost_payments::{LOST_ORDER_REASON, LOST_REFUND_REASON};
+use crate::apply::after_sales::history::Cause;
+use crate::apply::recovery::lost_payments::{LOST_ORDER_REASON, LOST_REFUND_REASON};
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{Outcome, PricedSeat};

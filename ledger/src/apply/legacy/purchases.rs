@@ -13,7 +13,7 @@
 //! second order of the purchase in memory.
 
 use crate::apply::LedgerEntry;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
 use crate::change::{OrderNotice, TicketNotice};
 use crate::error::FatalError;
 use crate::history::OrderAction;

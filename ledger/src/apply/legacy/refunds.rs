@@ -16,9 +16,9 @@
 //! A failed refund stays owed; see `debts`. Below feature level 9, it moved from Owed to Goodwill instead.
 
 use crate::apply::ApplyError;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::after_sales::refunds::Refunded;
 use crate::apply::commit::SeatRelease;
-use crate::apply::history::Cause;
-use crate::apply::refunds::Refunded;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, Outcome};

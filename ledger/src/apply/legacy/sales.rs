@@ -1,7 +1,7 @@
 //! Sales and exchanges.
 
 use crate::apply::LedgerEntry;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
 use crate::change::OrderNotice;
 use crate::error::FatalError;
 use crate::exchange::{Replacement, Successor};

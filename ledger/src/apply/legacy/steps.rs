@@ -6,9 +6,9 @@
 
 use marquee_schema::Level;
 
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::holds::pricing::PriceRequest;
 use crate::apply::office::CheckedReturn;
-use crate::apply::pricing::PriceRequest;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::cards::{CardSplit, SaleItem};
 use crate::command::PricedSeat;

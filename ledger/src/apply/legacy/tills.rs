@@ -1,7 +1,7 @@
 //! Returns and payouts at a box office.
 
 use crate::apply::LedgerEntry;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
 use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
 use crate::ids::OrderId;

@@ -3,7 +3,7 @@
 use redb::ReadableTable;
 
 use crate::apply::LedgerEntry;
-use crate::apply::erased_tables::Erased;
+use crate::apply::privacy::erased_tables::Erased;
 use crate::change::OutboxTask;
 use crate::command::Outcome;
 use crate::error::FatalError;

@@ -1,6 +1,6 @@
 //! Applying a [`MergeStep`] at a venue's new owner.
 
-use crate::apply::erased_tables::Erased;
+use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::exchange::ExchangeRefusal;

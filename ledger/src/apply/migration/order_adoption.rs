@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::apply::purchase_import::check_imported_record;
+use crate::apply::imports::purchase_import::check_imported_record;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::{OutboxTask, SeatStatus};

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::order_adoption::valid_seats;
-use crate::apply::purchase_import::check_imported_record;
+use crate::apply::imports::purchase_import::check_imported_record;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, PricedSeat, SeatOrArea};
 use crate::commerce::Purchase;

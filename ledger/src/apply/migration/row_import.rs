@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use redb::ReadableTable;
 
-use crate::apply::erased_tables::Erased;
+use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::OutboxTask;
 use crate::error::FatalError;

@@ -3,7 +3,7 @@
 //! A claim kills the order's numbered seats and counts its admissions as held. It takes a contested seat at the end of
 //! the command that frees it, before the waitlist or another buyer can.
 
-use crate::apply::performances::killed_by;
+use crate::apply::performances::setup::killed_by;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::SeatStatus;

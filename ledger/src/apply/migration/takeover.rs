@@ -2,8 +2,8 @@
 
 use redb::ReadableTable;
 
-use crate::apply::gateway_updates::GatewayUpdate;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::payments::gateway_updates::GatewayUpdate;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::debts::{Debt, DebtKind};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::{check_same_venue, invalid_refusal, not_found_refusal};
-use crate::apply::performances::{killed_by, require_free_seats};
+use crate::apply::performances::setup::{killed_by, require_free_seats};
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, SeatOrArea};

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use super::invalid_refusal;
+use crate::apply::after_sales::history::Cause;
 use crate::apply::commit::SeatRelease;
-use crate::apply::history::Cause;
-use crate::apply::performances::killed_by;
+use crate::apply::performances::setup::killed_by;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::OrderNotice;

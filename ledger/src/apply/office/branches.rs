@@ -1,8 +1,9 @@
 //! The branch's side of allotments: accepting them, selling from them and returning them.
 
 use super::{invalid_refusal, not_found_refusal};
-use crate::apply::erased_tables::Erased;
-use crate::apply::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::apply::holds::seat_selection;
+use crate::apply::privacy::erased_tables::Erased;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{BestAvailable, Outcome, PricedSeat, SeatOrArea, Selection};
 use crate::error::FatalError;
 use crate::history::Actor;

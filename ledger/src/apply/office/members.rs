@@ -1,7 +1,7 @@
 //! Enrolling box office members and issuing their access keys.
 
 use super::{invalid_refusal, not_found_refusal};
-use crate::apply::erased_tables::Erased;
+use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::{CommandResult, ExtendedCommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};

@@ -1,7 +1,7 @@
 //! Refunds that a box office pays out, and their tax.
 
+use crate::apply::after_sales::history::Cause;
 use crate::apply::commit::SeatRelease;
-use crate::apply::history::Cause;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::OrderNotice;
 use crate::command::CancellingParty;

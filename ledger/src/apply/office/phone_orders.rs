@@ -4,7 +4,7 @@
 //! payment. If it fails or is abandoned, the hold becomes a reservation again, until the link's deadline.
 
 use super::invalid_refusal;
-use crate::apply::ticket_limits::key_difference;
+use crate::apply::holds::ticket_limits::key_difference;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{Outcome, Secret};
 use crate::error::FatalError;

@@ -1,7 +1,7 @@
 //! Pricing the sales and reservations of a venue's own office and of its branches.
 
 use super::invalid_refusal;
-use crate::apply::pricing::PriceRequest;
+use crate::apply::holds::pricing::PriceRequest;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::checkout::HoldOptions;
 use crate::command::PricedSeat;

@@ -2,10 +2,11 @@
 
 use super::till_transactions::check_counter_sale_window;
 use super::{check_same_venue, invalid_refusal};
-use crate::apply::erased_tables::Erased;
-use crate::apply::history::Cause;
-use crate::apply::holds::ValidatedHold;
-use crate::apply::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::apply::after_sales::history::Cause;
+use crate::apply::holds::lifecycle::ValidatedHold;
+use crate::apply::holds::seat_selection;
+use crate::apply::privacy::erased_tables::Erased;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{HoldRequest, Holder, Outcome};
 use crate::error::FatalError;
 use crate::history::{Actor, MAX_REMARKS, OrderAction};

@@ -2,8 +2,8 @@
 
 use super::check_same_venue;
 use super::tills::{check_currency, check_drawer_balance};
-use crate::apply::bank_payments::PaymentSource;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::payments::bank_payments::PaymentSource;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::commerce::{PurchaseChange, TillSettlement};
 use crate::history::Actor;

@@ -5,19 +5,20 @@ mod basket_links;
 mod basket_returns;
 mod basket_sales;
 mod baskets;
-mod card_exchanges;
 mod deferred_trades;
 mod exchanges;
+mod gift_card_exchanges;
 
 use marquee_schema::Level;
 
 use super::branches::ConsignmentStock;
 use super::tills::{Clerk, check_currency, check_drawer_balance};
 use super::{check_same_venue, invalid_refusal};
-use crate::apply::history::Cause;
-use crate::apply::refunds::resolve_ticket_indices;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::after_sales::refunds::resolve_ticket_indices;
+use crate::apply::holds::seat_selection;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
-use crate::apply::{ApplyError, LedgerEntry, seat_selection};
+use crate::apply::{ApplyError, LedgerEntry};
 use crate::cards::CardSplit;
 use crate::change::OrderNotice;
 use crate::error::FatalError;

@@ -1,7 +1,7 @@
 //! Till sessions and receipts.
 
 use super::{check_same_venue, invalid_refusal, not_found_refusal};
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::error::FatalError;

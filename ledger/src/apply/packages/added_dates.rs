@@ -1,9 +1,10 @@
 //! Keeping, selling and releasing subscribers' seats on [added dates](crate::packages::AddedDateRequest).
 
 use super::kept_seats::revive;
-use crate::apply::history::Cause;
-use crate::apply::holds::ValidatedHold;
-use crate::apply::{ApplyError, LedgerEntry, RESERVATION_HOLDER, seat_selection};
+use crate::apply::after_sales::history::Cause;
+use crate::apply::holds::lifecycle::ValidatedHold;
+use crate::apply::holds::seat_selection;
+use crate::apply::{ApplyError, LedgerEntry, RESERVATION_HOLDER};
 use crate::command::{HoldRequest, Holder, Outcome, SeatOrArea};
 use crate::error::FatalError;
 use crate::history::Actor;

@@ -1,9 +1,9 @@
 //! Holding, repricing and ordering a set online.
 
 use super::sales::CheckedPackage;
-use crate::apply::holds::ValidatedHold;
-use crate::apply::waiting_rooms::OwnerHolds;
-use crate::apply::waitlist::check_no_offers_pending;
+use crate::apply::holds::lifecycle::ValidatedHold;
+use crate::apply::holds::waitlist::check_no_offers_pending;
+use crate::apply::performances::waiting_rooms::OwnerHolds;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::checkout::HoldOptions;
 use crate::command::{HoldRequest, PlacedHold, PricedSeat, Selection};

@@ -1,7 +1,7 @@
 //! Killing and reviving the seats of renewals.
 
 use super::sales::CheckedPackage;
-use crate::apply::performances::killed_by;
+use crate::apply::performances::setup::killed_by;
 use crate::apply::state_updates::{FREE_SEAT, held_by, without_prices};
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::change::SeatStatus;

@@ -2,8 +2,8 @@
 
 use std::collections::btree_map::{BTreeMap, Entry};
 
-use crate::apply::erased_tables::Erased;
-use crate::apply::performances::seat_names;
+use crate::apply::performances::setup::seat_names;
+use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::{SeatOrArea, Secret};
 use crate::error::FatalError;

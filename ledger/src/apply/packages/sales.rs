@@ -1,8 +1,9 @@
 //! The steps of selling a set that all channels share.
 
-use crate::apply::performances::killed_by;
+use crate::apply::holds::seat_selection;
+use crate::apply::performances::setup::killed_by;
 use crate::apply::state_updates::FREE_SEAT;
-use crate::apply::{ApplyError, LedgerEntry, seat_selection};
+use crate::apply::{ApplyError, LedgerEntry};
 use crate::basket::BasketRefusal;
 use crate::change::SeatStatus;
 use crate::command::{PricedSeat, SeatOrArea, Selection};

@@ -1,7 +1,8 @@
 //! Moving a subscriber, and their open renewal, to other seats.
 
-use crate::apply::holds::ValidatedHold;
-use crate::apply::{ApplyError, CommandResult, LedgerEntry, seat_selection};
+use crate::apply::holds::lifecycle::ValidatedHold;
+use crate::apply::holds::seat_selection;
+use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, PricedSeat, SeatOrArea, Selection};
 use crate::error::FatalError;
 use crate::exchange::source::ExchangeTerms;

@@ -2,11 +2,11 @@
 
 use super::SeatSource;
 use super::baskets::OpenTill;
+use crate::apply::holds::pricing::PriceRequest;
+use crate::apply::holds::promo_codes::code_use;
 use crate::apply::office::check_same_venue;
 use crate::apply::office::tills::check_currency;
 use crate::apply::packages::CheckedPackage;
-use crate::apply::pricing::PriceRequest;
-use crate::apply::promo_codes::code_use;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::basket::{BasketRefusal, MAX_HOLDS, MAX_TICKETS};
 use crate::cards::{CardCredential, CardRefusal, CardStatus};

@@ -1,7 +1,7 @@
 //! Reserving a till's basket for a caller, who pays all of it through one payment link.
 
 use super::baskets::OpenTill;
-use crate::apply::holds::ValidatedHold;
+use crate::apply::holds::lifecycle::ValidatedHold;
 use crate::apply::office::service_desk::pickup_deadline;
 use crate::apply::office::{RESERVATION_HOLDER, invalid_refusal};
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};

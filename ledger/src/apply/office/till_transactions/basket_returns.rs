@@ -2,10 +2,10 @@
 
 use super::baskets::{OpenTill, ReceiptPart};
 use super::{CheckedReturn, ReturnTarget};
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::after_sales::refunds::resolve_ticket_indices;
 use crate::apply::office::tills::check_currency;
 use crate::apply::office::{check_same_venue, not_found_refusal};
-use crate::apply::refunds::resolve_ticket_indices;
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::extended::ExtendedOutcome;
 use crate::ids::CardId;

@@ -2,7 +2,7 @@
 
 use super::{CheckedReturn, CheckedSale, ReturnTarget, SeatSource};
 use crate::apply::LedgerEntry;
-use crate::apply::history::Cause;
+use crate::apply::after_sales::history::Cause;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::error::FatalError;
 use crate::exchange::{ReplacedTicket, Replacement};

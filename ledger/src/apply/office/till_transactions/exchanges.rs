@@ -3,11 +3,12 @@
 use super::{
     CheckedReturn, CheckedSale, ReturnTarget, SeatSource, check_counter_sale_window, validate_tender,
 };
-use crate::apply::holds::ValidatedHold;
+use crate::apply::holds::lifecycle::ValidatedHold;
+use crate::apply::holds::seat_selection;
 use crate::apply::office::tills::Clerk;
 use crate::apply::office::{RESERVATION_HOLDER, check_same_venue, invalid_refusal};
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
-use crate::apply::{ApplyError, LedgerEntry, seat_selection};
+use crate::apply::{ApplyError, LedgerEntry};
 use crate::cards::{CardPayment, CardSplit, ReservedCards};
 use crate::change::SeatStatus;
 use crate::command::{HoldRequest, Selection};

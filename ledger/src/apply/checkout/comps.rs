@@ -1,0 +1,69 @@
+//! Issuing [complimentary tickets](crate::comps).
+
+use super::orders::check_buyer;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::holds::lifecycle::ValidatedHold;
+use crate::apply::holds::pricing::PriceRequest;
+use crate::apply::holds::seat_selection;
+use crate::apply::{CommandResult, LedgerEntry};
+use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice};
+use crate::comps::{COMP_GATEWAY, CompRequest};
+use crate::history::{Actor, OrderAction};
+use crate::hold::Hold;
+use crate::ids::HoldId;
+use crate::order::Buyer;
+use crate::pricing::SaleKind;
+use crate::refusal::Refusal;
+
+impl LedgerEntry<'_> {
+    /// Books free tickets. The sale period, the waiting room, the waitlist and the ticket limit do not apply.
+    pub(in crate::apply) fn issue_comps(&mut self, request: &CompRequest) -> CommandResult {
+        let CompRequest { performance, selection, secret, recipient, reason, by } = request;
+        let (performance, now_ms, max_seats) =
+            (*performance, self.at.now_ms, self.limits.max_seats_per_hold());
+        check_buyer(recipient)?;
+        self.check_sales_open(performance.partition())?;
+        let inventory = self.scheduled_inventory(performance)?;
+        if inventory.offer.terms.has_ended(now_ms) {
+            return Err(Refusal::SaleOver.into());
+        }
+        let currency = inventory.offer.terms.currency;
+        let mut places = seat_selection::select_seats(inventory, selection, max_seats)?;
+        let priced = PriceRequest { performance, kind: SaleKind::Comp, options: None, previous: None };
+        let pricing = self.price_seats(priced, &mut places)?;
+        // All checks passed; no rejection past this point.
+        let (holder, selection) = (Holder::Account(*by), selection.clone());
+        let hold = HoldRequest { performance, holder, selection, secret: *secret, options: None };
+        let customers = Vec::new();
+        let granted =
+            ValidatedHold { places, customers, ticket_limit: 0, currency, expires_at_ms: now_ms, pricing };
+        let (id, hold) = self.make_hold(&hold, granted)?;
+        self.book_comp(id, hold, recipient, &Cause { reason, actor: Actor::Account(*by) })
+    }
+
+    /// Books a new hold whose tickets are free.
+    pub(in crate::apply) fn book_comp(
+        &mut self,
+        id: HoldId,
+        hold: Hold,
+        recipient: &Buyer,
+        cause: &Cause<'_>,
+    ) -> CommandResult {
+        let payment = PaymentChoice {
+            gateway: COMP_GATEWAY.to_owned(),
+            method: String::new(),
+            return_url: String::new(),
+            seller: String::new(),
+            connected: None,
+            marketing: None,
+            checkout: None,
+        };
+        let outcome = self.make_order(id, hold, &[], recipient, &payment, None)?;
+        if let Outcome::Ordered { order, .. } = outcome {
+            let mut order = self.load_order(order)?;
+            self.add_remark(&mut order, OrderAction::Comped, cause);
+            self.save_order(&mut order)?;
+        }
+        Ok(outcome)
+    }
+}

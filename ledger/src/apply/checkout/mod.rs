@@ -1,0 +1,9 @@
+//! Turning holds and baskets into orders, and booking the sale.
+
+mod basket_fees;
+mod baskets;
+mod comps;
+mod contact;
+mod order_checks;
+pub(super) mod orders;
+mod sales;
