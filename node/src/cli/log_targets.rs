@@ -48,6 +48,7 @@ const RENAMED: &[(&str, &[(&str, &str)])] = &[
         ("by_mail", "accounts::recovery"),
         ("help", "support::help_center"),
         ("organizer::rights", "organizer::access"),
+        ("organizer::spreadsheet", "organizer::reports::spreadsheet"),
         ("seller", "selling::legal"),
         ("support::desk", "support::agent_view"),
     ]),

@@ -13,7 +13,7 @@ use marquee_state::catalog::{EventKind, VenueKind};
 use marquee_texts::{FormattedTime, Texts};
 
 use super::super::web::visit::PageContext;
-use super::form::FormValues;
+use super::forms::form::FormValues;
 
 /// An arbitrary Monday, in Unix milliseconds.
 const REFERENCE_MONDAY_MS: u64 = 1_704_067_200_000;
@@ -163,6 +163,6 @@ impl Localizer {
 
     /// Translates a validation error into a sentence.
     pub(super) fn translate_error(&self, detail: &str) -> String {
-        super::validation_messages::translate_error(self.texts, detail)
+        super::forms::validation_messages::translate_error(self.texts, detail)
     }
 }

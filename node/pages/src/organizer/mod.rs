@@ -1,178 +1,77 @@
 //! The organizer pages under `/organizer`: venues, events, performances, sales and orders.
 //!
 //! Organizers see their own data, and operators see everything. Each step is a form that works without
-//! JavaScript; scripts only keep figures up to date. A [`form`] is declared in Rust and rendered by one
-//! template. Errors appear at their fields and input is preserved ([`form_state`]). Cancellations and refunds
+//! JavaScript; scripts only keep figures up to date. A [form](forms::form) is declared in Rust and rendered by one
+//! template. Errors appear at their fields and input is preserved ([`forms::form_state`]). Cancellations and refunds
 //! have a confirmation page that shows the people and amounts affected.
 //!
 //! | module | pages |
 //! |---|---|
-//! | [`setup`] | the checklist that leads to the first sale |
-//! | [`dashboard`], [`today`], [`attention`] | `/organizer` |
-//! | [`sidebar`], [`navigation`] | the sidebar of all staff pages, and the organization switcher |
-//! | [`event_list`], [`search`] | the list of events, and the search of events, customers and orders |
-//! | [`venues`] | venues and their halls |
-//! | [`box_office`] | a venue's clerks, scanners, branches and allotments |
-//! | [`images`] | images of an event or venue |
-//! | [`logo`] | the organization's logo |
-//! | [`halls`] | the editors for seat maps and kills |
-//! | [`event_form`], [`event`], [`performance_table`] | event forms, and an event with its performances |
-//! | [`standing_event`] | an event without seats, from one form |
-//! | [`publishing`] | drafts and their publication; promoted events |
-//! | [`gift_cards`] | issued gift cards, credit and passes |
-//! | [`promo_codes`] | an event's promo and presale codes |
-//! | [`performance_form`], [`performance_series`] | time, hall and sales terms of one performance or a series |
-//! | [`terms_editor`], [`rules_form`] | the editor for prices and sales rules |
-//! | [`sales_rules`], [`shared_terms`] | its pages for a performance, and for an organization, venue, event or price list |
-//! | [`price_lists`], [`list_conditions`], [`terms_report`] | price lists, and the performances that a change affects |
-//! | [`bulk_edit`], [`bulk_kinds`], [`bulk_change`] | one change to many performances, with a preview |
+//! | [`overview`] | `/organizer`, the setup checklist and the search |
+//! | [`events`] | event forms, imports, publishing and bulk edits |
+//! | [`performances`] | the planner, live sales, comps, rescheduling and cancellation |
+//! | [`venues`] | venues, halls and box offices |
+//! | [`prices`] | prices, price lists, sales rules and promo codes |
 //! | [`packages`] | season tickets and their renewals |
-//! | [`calendar`] | the week planner |
-//! | [`import`] | importing performances from a file |
-//! | [`live_sales`] | live sales of a performance |
-//! | [`waiting_room`] | a performance's waiting room |
-//! | [`orders`], [`order`], [`refunds`] | orders and refunds; support has the order pages under `/support` |
-//! | [`refund_review`] | the step that confirms a refund |
-//! | [`transfer`] | transferring tickets for their buyer |
-//! | [`order_filters`] | the filter form of the Orders tab |
-//! | [`purchase_rows`] | a purchase as one row of a list or search |
-//! | [`order_items`], [`order_money`], [`order_emails`] | the sections of the order page |
-//! | [`order_history`] | who changed an order or scanned its tickets |
-//! | [`balances`], [`settlement`] | unpaid refunds and open invoices, and the forms that settle them |
-//! | [`card_products`] | the gift cards and passes on sale |
-//! | [`comps`] | complimentary tickets |
-//! | [`documents`] | receipts, invoices and credit notes, and their export |
-//! | [`csv_exports`], [`order_reader`] | exports of performances, orders and tickets |
-//! | [`spreadsheet`] | tables that download as CSV or `.xlsx` |
-//! | [`accounting`], [`journal_export`] | the settlement report, closing periods, and journal exports |
-//! | [`accounting_balances`] | deferred revenue, and the money that sellers are owed |
-//! | [`account_mapping`], [`daily_summary`] | the export for accounting programs |
-//! | [`statements`] | deposits, payments and fees |
-//! | [`venue_reports`] | till closings, voids and comps, and what resellers owe |
-//! | [`analytics`] | sales reports |
-//! | [`announcement_page`], [`scheduled_emails`] | immediate and scheduled e-mails to ticket holders |
-//! | [`webhooks`] | webhook endpoints and their deliveries |
-//! | [`audit_log`] | the audit log; operators have the platform's under `/operator` |
-//! | [`settings`], [`team`], [`invitation`], [`api_keys`], [`payouts`], [`invoicing`] | the organization itself |
-//! | [`cancellation`], [`rescheduling`] | cancelling and rescheduling a performance |
+//! | [`orders`] | orders, customers, refunds and exchanges; support has the order pages under `/support` |
+//! | [`gift_cards`] | gift cards, credit and passes |
+//! | [`reports`] | sales reports, box office reports and exports |
+//! | [`books`] | the journal, balances, statements and documents |
+//! | [`settings`] | the organization itself, its team and its integrations |
+//! | [`forms`] | form rendering, parsing and validation |
+//! | [`access`], [`sidebar`], [`navigation`] | authorization, the sidebar of all staff pages, and the organization switcher |
 //!
 //! **Architecture invariant**: like all pages, these contain no business logic. They call the same catalog
 //! writer, ledger and accounting services as the API.
 
 mod access;
-mod account_mapping;
-mod accounting;
-mod accounting_balances;
-mod add_ons;
-mod analytics;
-mod announcement_page;
-mod answers;
-mod api_keys;
-mod attention;
-mod audit_log;
-mod balances;
-mod box_office;
-mod bulk_actions;
-mod bulk_change;
-mod bulk_edit;
-mod bulk_kinds;
-mod bulk_price_list;
-mod calendar;
-mod cancellation;
-mod card_list;
-mod card_lookup;
-mod card_products;
-mod change_buyer;
-mod comps;
-mod credentials;
-mod csv_exports;
-mod customer;
-mod customers;
-mod daily_summary;
-mod dashboard;
-mod distributor_report;
-mod documents;
-mod event;
-mod event_form;
-mod event_list;
-mod exchange;
-mod form;
-mod form_json;
-mod form_state;
+mod books;
+mod events;
+mod forms;
 mod gift_cards;
-mod hall_selection;
-mod halls;
-mod host_name;
-mod images;
-mod import;
-mod input_preview;
-mod invitation;
-mod invoicing;
-mod journal_export;
-mod list_conditions;
-mod live_sales;
 mod localizer;
-mod logo;
-mod lookup_hits;
 pub(crate) mod navigation;
-mod order;
-mod order_emails;
-mod order_filters;
-mod order_history;
-mod order_import;
-mod order_items;
-mod order_lines;
-mod order_money;
-mod order_payments;
-mod order_reader;
 mod orders;
-mod organization_forms;
+mod overview;
 mod packages;
-mod payouts;
-mod performance_form;
-mod performance_series;
-mod performance_table;
-mod price_lists;
-mod promo_codes;
-mod publishing;
-mod purchase_rows;
-mod refund_review;
-mod refunds;
-mod rescheduling;
-mod reservations;
-mod rules_form;
-mod sales_rules;
-mod scheduled_emails;
-mod search;
-mod seat_move;
+mod performances;
+mod prices;
+mod reports;
 mod settings;
-mod settlement;
-mod setup;
-mod shared_terms;
 pub(crate) mod sidebar;
-mod spreadsheet;
-mod standing_event;
-mod statements;
-mod storefront;
-mod team;
-mod terms_editor;
-mod terms_report;
-mod today;
-mod transfer;
-mod validation_messages;
-mod venue_reports;
 mod venues;
 mod view_models;
-mod waiting_room;
-mod waitlist;
-mod webhooks;
 
-pub(crate) use lookup_hits::LookupHits;
 use marquee_http::routing::Routes;
 use marquee_http::{App, routes};
-pub(crate) use order_items::has_remaining_dates;
-pub(crate) use purchase_rows::PurchaseRow;
-pub(crate) use refunds::can_refund;
+
+use self::books::{
+    account_mapping, accounting, accounting_balances, balances, daily_summary, documents, journal_export,
+    statements,
+};
+use self::events::{
+    bulk_edit, event, event_form, event_list, images, import, publishing, scheduled_emails, standing_event,
+};
+use self::gift_cards::{gift_card, gift_card_list, gift_card_lookup, gift_card_products};
+pub(crate) use self::orders::order_items::has_remaining_dates;
+pub(crate) use self::orders::purchase_rows::PurchaseRow;
+pub(crate) use self::orders::refunds::can_refund;
+use self::orders::{
+    answers, change_buyer, customer, customers, exchange, order, order_emails, order_import, order_list,
+    refunds, seat_move, settlement, transfer,
+};
+pub(crate) use self::overview::lookup_hits::LookupHits;
+use self::overview::{dashboard, search, setup};
+use self::performances::{
+    announcement_page, calendar, cancellation, comps, live_sales, performance_form, performance_series,
+    rescheduling, waiting_room, waitlist,
+};
+use self::prices::{price_lists, promo_codes, sales_rules, shared_terms};
+use self::reports::{analytics, csv_exports, distributor_report, venue_reports};
+use self::settings::{
+    api_keys, audit_log, host_name, invitation, invoicing, logo, payouts, profile, storefront, team, webhooks,
+};
+use self::venues::{box_office, halls, venue_pages};
 
 /// Builds the routes of the organizer pages.
 pub(super) fn router(app: &App) -> Routes {
@@ -180,21 +79,21 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER, dashboard::show_dashboard)
         .route(&routes::ORGANIZER_SWITCH, navigation::switch_organization)
         .route(&routes::ORGANIZER_SEARCH, search::show_results)
-        .route(&routes::ORGANIZER_SEARCH_POST, card_lookup::submit_search)
+        .route(&routes::ORGANIZER_SEARCH_POST, gift_card_lookup::submit_search)
         .route(&routes::ORGANIZER_EVENTS, event_list::list_events)
         .route(&routes::ORGANIZER_BOX_OFFICES, box_office::list_box_offices)
-        .route(&routes::ORGANIZER_VENUES, venues::list_venues)
+        .route(&routes::ORGANIZER_VENUES, venue_pages::list_venues)
         .route(&routes::ORGANIZER_SETUP, setup::show_checklist)
-        .route(&routes::ORGANIZER_VENUE_NEW, venues::show_new_venue)
-        .route(&routes::ORGANIZER_VENUE_NEW_POST, venues::create_venue)
-        .route(&routes::ORGANIZER_VENUE, venues::show_venue)
-        .route(&routes::ORGANIZER_VENUE_POST, venues::update_venue)
-        .route(&routes::ORGANIZER_VENUE_DELETION, venues::delete_venue)
+        .route(&routes::ORGANIZER_VENUE_NEW, venue_pages::show_new_venue)
+        .route(&routes::ORGANIZER_VENUE_NEW_POST, venue_pages::create_venue)
+        .route(&routes::ORGANIZER_VENUE, venue_pages::show_venue)
+        .route(&routes::ORGANIZER_VENUE_POST, venue_pages::update_venue)
+        .route(&routes::ORGANIZER_VENUE_DELETION, venue_pages::delete_venue)
         .route(&routes::ORGANIZER_OFFICE, box_office::show_box_office)
         .route(&routes::ORGANIZER_BALANCES, balances::show_balances)
-        .route(&routes::ORGANIZER_CARD_PRODUCTS, card_products::show_products)
-        .route(&routes::ORGANIZER_CARD_PRODUCTS_POST, card_products::submit_product)
-        .route(&routes::ORGANIZER_CARD_PRODUCT_DELETION, card_products::submit_deletion)
+        .route(&routes::ORGANIZER_CARD_PRODUCTS, gift_card_products::show_products)
+        .route(&routes::ORGANIZER_CARD_PRODUCTS_POST, gift_card_products::submit_product)
+        .route(&routes::ORGANIZER_CARD_PRODUCT_DELETION, gift_card_products::submit_deletion)
         .route(&routes::ORGANIZER_COMPS, comps::show_comp_form)
         .route(&routes::ORGANIZER_COMPS_POST, comps::submit_comps)
         .route(&routes::ORGANIZER_DISTRIBUTOR, distributor_report::show_report)
@@ -227,17 +126,17 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_EVENT_NEW, event_form::show_new_event)
         .route(&routes::ORGANIZER_EVENT_NEW_POST, event_form::create_event)
         .route(&routes::ORGANIZER_IMPORT, import::show_import)
-        .route(&routes::ORGANIZER_GIFT_CARDS, card_list::show_cards)
-        .route(&routes::ORGANIZER_GIFT_CARD_SEARCH, card_list::search_cards)
-        .route(&routes::ORGANIZER_GIFT_CARDS_CSV, card_list::export_cards)
-        .route(&routes::ORGANIZER_GIFT_CARDS_XLSX, card_list::export_cards)
-        .route(&routes::ORGANIZER_GIFT_CARD_WRITE_OFF, card_list::show_write_off)
-        .route(&routes::ORGANIZER_GIFT_CARD_WRITE_OFF_POST, card_list::submit_write_off)
-        .route(&routes::ORGANIZER_GIFT_CARD, gift_cards::show_card)
-        .route(&routes::ORGANIZER_GIFT_CARD_POST, gift_cards::submit_change)
-        .route(&routes::ORGANIZER_GIFT_CARD_NEW, gift_cards::show_issue_form)
-        .route(&routes::ORGANIZER_GIFT_CARD_NEW_POST, gift_cards::issue_card)
-        .route(&routes::ORGANIZER_GIFT_CARD_IMPORT, gift_cards::show_import)
+        .route(&routes::ORGANIZER_GIFT_CARDS, gift_card_list::show_cards)
+        .route(&routes::ORGANIZER_GIFT_CARD_SEARCH, gift_card_list::search_cards)
+        .route(&routes::ORGANIZER_GIFT_CARDS_CSV, gift_card_list::export_cards)
+        .route(&routes::ORGANIZER_GIFT_CARDS_XLSX, gift_card_list::export_cards)
+        .route(&routes::ORGANIZER_GIFT_CARD_WRITE_OFF, gift_card_list::show_write_off)
+        .route(&routes::ORGANIZER_GIFT_CARD_WRITE_OFF_POST, gift_card_list::submit_write_off)
+        .route(&routes::ORGANIZER_GIFT_CARD, gift_card::show_card)
+        .route(&routes::ORGANIZER_GIFT_CARD_POST, gift_card::submit_change)
+        .route(&routes::ORGANIZER_GIFT_CARD_NEW, gift_card::show_issue_form)
+        .route(&routes::ORGANIZER_GIFT_CARD_NEW_POST, gift_card::issue_card)
+        .route(&routes::ORGANIZER_GIFT_CARD_IMPORT, gift_card::show_import)
         .route(&routes::ORGANIZER_ORDER_IMPORTS, order_import::show_order_import)
         .route(&routes::ORGANIZER_DRAFTS, event_form::show_new_event)
         .route(&routes::ORGANIZER_DRAFTS_POST, event_form::create_event)
@@ -256,7 +155,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PROMO_CODES_POST, promo_codes::submit_codes)
         .route(&routes::ORGANIZER_PROMO_CODES_CSV, promo_codes::export_codes)
         .route(&routes::ORGANIZER_PROMO_CODES_XLSX, promo_codes::export_codes)
-        .route(&routes::ORGANIZER_EVENT_ORDERS, orders::list_event_orders)
+        .route(&routes::ORGANIZER_EVENT_ORDERS, order_list::list_event_orders)
         .route(&routes::ORGANIZER_PERFORMANCE_NEW, performance_form::show_new_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_NEW_POST, performance_form::create_performance)
         .route(&routes::ORGANIZER_SERIES, performance_series::show_series_form)
@@ -295,7 +194,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_EVENT_TERMS, shared_terms::show_terms)
         .route(&routes::ORGANIZER_EVENT_TERMS_POST, shared_terms::submit_terms)
         .route(&routes::ORGANIZER_PERFORMANCE_DELETION, performance_form::delete_performance)
-        .route(&routes::ORGANIZER_PERFORMANCE_ORDERS, orders::list_performance_orders)
+        .route(&routes::ORGANIZER_PERFORMANCE_ORDERS, order_list::list_performance_orders)
         .route(&routes::ORGANIZER_PERFORMANCE_CANCELLATION, cancellation::preview_cancellation)
         .route(&routes::ORGANIZER_PERFORMANCE_CANCELLATION_POST, cancellation::cancel_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_RESCHEDULE, rescheduling::show_reschedule_form)
@@ -324,10 +223,10 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::OPERATOR_AUDIT, audit_log::show_audit_log)
         .route(&routes::OPERATOR_AUDIT_CSV, audit_log::export_audit_log)
         .route(&routes::OPERATOR_AUDIT_XLSX, audit_log::export_audit_log)
-        .route(&routes::ORGANIZER_SETTINGS, settings::show_settings)
-        .route(&routes::ORGANIZER_SETTINGS_POST, settings::update_settings)
-        .route(&routes::ORGANIZER_SHARES_POST, settings::update_settings)
-        .route(&routes::ORGANIZER_POLICY_POST, settings::update_policy)
+        .route(&routes::ORGANIZER_SETTINGS, profile::show_settings)
+        .route(&routes::ORGANIZER_SETTINGS_POST, profile::update_settings)
+        .route(&routes::ORGANIZER_SHARES_POST, profile::update_settings)
+        .route(&routes::ORGANIZER_POLICY_POST, profile::update_policy)
         .route(&routes::ORGANIZER_HOST_NAME, host_name::show_host_name)
         .route(&routes::ORGANIZER_HOST_NAME_POST, host_name::update_host_name)
         .route(&routes::ORGANIZER_STOREFRONT, storefront::show_storefront)
@@ -343,7 +242,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PAYOUTS_POST, payouts::start_onboarding)
         .route(&routes::PAGE_INVITATION, invitation::show_invitation)
         .route(&routes::PAGE_INVITATION_POST, invitation::accept_invitation)
-        .route(&routes::ORGANIZER_ORDER_SEARCH, orders::list_orders)
+        .route(&routes::ORGANIZER_ORDER_SEARCH, order_list::list_orders)
         .route(&routes::ORGANIZER_ORDERS_CSV, csv_exports::export_orders)
         .route(&routes::ORGANIZER_ORDERS_XLSX, csv_exports::export_orders)
         .route(&routes::ORGANIZER_ORDER, order::show_order)

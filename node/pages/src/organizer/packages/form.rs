@@ -24,12 +24,12 @@ use marquee_state::catalog::entity::{PriceCategory, Venue};
 
 use super::{LIST_PATH, played_venues, sample_performance};
 use crate::organizer::access::OrganizerContext;
-use crate::organizer::form::{
+use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, PriceCell, PriceGrid, PriceGridRow,
     first_pointer_segment,
 };
-use crate::organizer::form_state::FormState;
-use crate::organizer::performance_form::{time_field, time_zone_hint};
+use crate::organizer::forms::form_state::FormState;
+use crate::organizer::performances::performance_form::{time_field, time_zone_hint};
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};

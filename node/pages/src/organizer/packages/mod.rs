@@ -16,7 +16,7 @@ use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_state::catalog::entity::Venue;
 
 use super::access::OrganizerContext;
-use super::form::FieldOption;
+use super::forms::form::FieldOption;
 use crate::selling::packages::{describe_kind, describe_saving, sale_notice};
 use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
 

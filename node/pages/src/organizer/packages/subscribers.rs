@@ -21,8 +21,8 @@ use marquee_services::selling::packages;
 use marquee_texts::Texts;
 
 use crate::organizer::access::OrganizerContext;
-use crate::organizer::form::FormValues;
-use crate::organizer::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Spreadsheet};
+use crate::organizer::forms::form::FormValues;
+use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Spreadsheet};
 use crate::selling::packages::renewal::name_of_status;
 use crate::selling::performance_text::describe_performance;
 use crate::web::visit::PageContext;

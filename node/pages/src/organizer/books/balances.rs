@@ -1,0 +1,181 @@
+//! `/organizer/venues/{id}/balances`: a venue's unpaid refunds, open invoices and returns of used tickets.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_http::Problem;
+use marquee_http::extract::{Id, Query};
+use marquee_ledger::commerce::owed_refunds;
+use marquee_ledger::history::OrderAction;
+use marquee_ledger::{AccountId, BookingNumber, Order, OrderId, PerformanceId, VenueId};
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::use_cases::{BalanceList, list_balances};
+use marquee_texts::FormattedTime;
+use serde::Deserialize;
+
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::orders::order_history::{OrderHistory, acting_accounts, describe_used_return};
+use crate::organizer::orders::settlement::{OpenBalance, open_balances};
+use crate::organizer::view_models::Breadcrumb;
+use crate::support::staff_names::load_account_names;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+/// Orders per page in each list.
+const PAGE_SIZE: usize = 50;
+
+#[derive(Template)]
+#[template(path = "organizer/balances.html")]
+struct BalancesPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    lead: String,
+    balances: Vec<(OrderLabel, OpenBalance)>,
+    next_balances: Option<String>,
+    /// Whether the page covers a whole venue. The page of one performance omits the returns.
+    has_returns: bool,
+    returns: Vec<(OrderLabel, String)>,
+    next_returns: Option<String>,
+}
+
+/// The order that a row is about, and the time of the debt or return.
+struct OrderLabel {
+    href: String,
+    number: String,
+    buyer: String,
+    performance: String,
+    at: FormattedTime,
+}
+
+/// The filter, and the cursor of each list.
+#[derive(Debug, Clone, Copy, Deserialize)]
+pub(in crate::organizer) struct BalancesQuery {
+    performance: Option<PerformanceId>,
+    after: Option<OrderId>,
+    returns_after: Option<OrderId>,
+}
+
+/// Shows the open balances of a venue, or of one of its performances.
+pub(in crate::organizer) async fn show_balances(
+    page_context: PageContext,
+    Id(id): Id<VenueId>,
+    Query(query): Query<BalancesQuery>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let localizer = &organizer.localizer;
+    let (trail, lead) = if let Some(performance) = query.performance {
+        // An event's organizer need not own the venue.
+        let details = organizer.load_performance(performance)?;
+        if details.venue.id != id {
+            return Err(Problem::not_found("performance"));
+        }
+        let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+        (
+            Breadcrumb::performance_trail(localizer, &details, &when),
+            format!("{}, {}", details.event.facts.title, when.text),
+        )
+    } else {
+        let name = organizer.load_venue(id)?.facts.name.clone();
+        (
+            vec![
+                Breadcrumb::dashboard(localizer),
+                Breadcrumb::new(format!("/organizer/venues/{id}"), name.clone()),
+            ],
+            name,
+        )
+    };
+    let context = organizer.page_context.context();
+    let read = move || {
+        let list = |list, after| list_balances(&context, id, list, after, PAGE_SIZE);
+        Ok::<_, Problem>(match query.performance {
+            Some(performance) => (list(BalanceList::OpenOf(performance), query.after)?, (Vec::new(), None)),
+            None => {
+                (list(BalanceList::Open, query.after)?, list(BalanceList::UsedReturns, query.returns_after)?)
+            }
+        })
+    };
+    let ((open, last_open), (returned, last_returned)) =
+        tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
+    let here = balances_path(id);
+    let filter =
+        query.performance.map_or_else(String::new, |performance| format!("&performance={performance}"));
+    let next_balances = last_open.map(|last| format!("{here}?after={last}{filter}"));
+    let next_returns = last_returned.map(|last| format!("{here}?returns_after={last}#returns"));
+    let returns = return_rows(&organizer, &returned).await;
+    organizer.page_context.render(&BalancesPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail,
+        lead,
+        balances: balance_rows(&organizer, &open, query.performance)?,
+        next_balances,
+        has_returns: query.performance.is_none(),
+        returns,
+        next_returns,
+    })
+}
+
+pub(in crate::organizer) fn balances_path(venue: VenueId) -> String {
+    format!("/organizer/venues/{venue}/balances")
+}
+
+/// Lists each refund under the order that it is for. With `performance`, omits the balances of other performances.
+fn balance_rows(
+    organizer: &OrganizerContext,
+    orders: &[Order],
+    performance: Option<PerformanceId>,
+) -> Result<Vec<(OrderLabel, OpenBalance)>, Failure> {
+    let is_listed = |order: &&Order| performance.is_none_or(|performance| order.performance == performance);
+    let mut rows = Vec::new();
+    for payer in orders {
+        let purchase = organizer.page_context.app.selling.purchase_view(payer)?;
+        let refunds = owed_refunds(purchase.orders());
+        for balance in open_balances(organizer, &purchase) {
+            let refund =
+                refunds.iter().find(|refund| (refund.payer, Some(refund.id)) == (payer.id, balance.refund));
+            let is_subject =
+                |order: &&Order| refund.map_or(order.id == payer.id, |refund| refund.is_for(order));
+            let Some(order) = purchase.orders().iter().filter(is_subject).find(is_listed) else { continue };
+            // Orders of another organizer's event at this venue stay private.
+            let Ok(details) = organizer.load_performance(order.performance) else { continue };
+            rows.push((OrderLabel::new(organizer, order, &details, balance.since_ms), balance));
+        }
+    }
+    Ok(rows)
+}
+
+async fn return_rows(organizer: &OrganizerContext, orders: &[Order]) -> Vec<(OrderLabel, String)> {
+    let accounts: Vec<AccountId> = orders.iter().flat_map(|order| acting_accounts(order, &[])).collect();
+    let names = load_account_names(&organizer.page_context, accounts.into_iter()).await;
+    let mut rows = Vec::new();
+    for order in orders {
+        let Ok(details) = organizer.load_performance(order.performance) else { continue };
+        let history = OrderHistory {
+            localizer: &organizer.localizer,
+            order,
+            seats: &[],
+            attendance: &[],
+            calls: &[],
+            answer_changes: &[],
+            names: &names,
+        };
+        for (at_ms, remark) in order.remarks() {
+            let OrderAction::UsedTicketsReturned { tickets, are_seats_freed } = remark.deed else { continue };
+            let text = describe_used_return(&organizer.localizer, tickets, are_seats_freed);
+            let text = format!("{text} {}", history.remark_details(remark));
+            rows.push((OrderLabel::new(organizer, order, &details, at_ms), text));
+        }
+    }
+    rows
+}
+
+impl OrderLabel {
+    fn new(organizer: &OrganizerContext, order: &Order, details: &PerformanceDetails, at_ms: u64) -> Self {
+        let when = organizer.localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+        Self {
+            href: organizer.order_path(order.id),
+            number: BookingNumber::from(order.id).to_string(),
+            buyer: order.buyer.name.clone(),
+            performance: format!("{}, {}", details.event.facts.title, when.text),
+            at: organizer.localizer.format_time(at_ms, &details.zone),
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! `/organizer/accounting/summary`: the files for an accounting program, or the accounts that they still need.
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::{IntoResponse, Response};
+use marquee_formats::daily_summary::{DailySummary, FileChoice, SummaryFile};
+use marquee_http::Problem;
+use marquee_http::extract::Query;
+use marquee_http::selling::accounting::{PeriodChoice, VenueChoice};
+use marquee_ledger::accounting::TaxClass;
+use marquee_services::report_params::ReportPeriod;
+use marquee_state::organizations::{AccountingProgram, Permission, Resource};
+
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::view_models::Breadcrumb;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+#[derive(Template)]
+#[template(path = "organizer/daily_summary.html")]
+struct DailySummaryPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    period: String,
+    from: String,
+    to: String,
+    venue_id: Option<String>,
+    /// The query string that repeats the selection.
+    selection: String,
+    instructions: String,
+    unmapped: Vec<String>,
+    /// `None` if the caller may not change the mapping.
+    mapping_link: Option<String>,
+    files: Vec<SummaryFile>,
+}
+
+pub(in crate::organizer) async fn show_summary(
+    page_context: PageContext,
+    uri: Uri,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+) -> Result<Response, Problem> {
+    let OrganizerContext { page_context, localizer, grant, .. } = OrganizerContext::authorize(page_context)?;
+    let context = page_context.context();
+    let summary =
+        DailySummary::load(&context, grant.organization, &venue.venue_id, &period.period, &days).await?;
+    let (mut unmapped, mut suggested) = (Vec::new(), Vec::new());
+    for &(account, rate) in &summary.unmapped {
+        let label = localizer.texts().word("accounting-account", account);
+        if let TaxClass::Rate(rate) = rate {
+            unmapped
+                .push(format!("{label}, {}", localizer.with("accounting-rate", "rate", &rate.to_string())));
+            suggested.push(format!("add={account}:{rate}"));
+        } else {
+            unmapped.push(label);
+        }
+    }
+    unmapped.dedup();
+    let may_map = context.is_allowed(Permission::SettleBalances, Resource::Organization(grant.organization));
+    page_context.render(&DailySummaryPage {
+        frame: page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::new("/organizer/accounting", localizer.t("accounting-title"))],
+        period: localizer.format_period(summary.from, summary.to),
+        from: summary.from.to_string(),
+        to: summary.to.to_string(),
+        venue_id: venue.venue_id,
+        selection: uri.query().unwrap_or_default().to_owned(),
+        instructions: localizer
+            .texts()
+            .word("daily-summary-import", summary.program.map_or("none", AccountingProgram::name)),
+        unmapped,
+        mapping_link: may_map.then(|| format!("/organizer/account-mapping?{}", suggested.join("&"))),
+        files: summary.files,
+    })
+}
+
+pub(in crate::organizer) async fn export_summary(
+    page_context: PageContext,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+    Query(choice): Query<FileChoice>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let (context, seller) = (organizer.page_context.context(), organizer.grant.organization);
+    let summary = DailySummary::load(&context, seller, &venue.venue_id, &period.period, &days).await?;
+    let file = summary.into_file(&choice)?;
+    Ok((file.headers(), file.content).into_response())
+}

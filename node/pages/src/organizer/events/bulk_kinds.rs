@@ -1,0 +1,165 @@
+//! The kinds of bulk edit, and their fields. The terms editor supplies those for prices and policies.
+
+use marquee_http::Problem;
+use marquee_ledger::PerformanceId;
+use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::catalog::terms::ListChoice;
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::sanitize::strip_invisible;
+
+use super::bulk_change::{Change, KillCopy, read_kills};
+use super::bulk_price_list::ListChange;
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::forms::form::{Field, FieldGroup, FieldOption, FormValues, first_pointer_segment};
+use crate::organizer::forms::form_state::FormState;
+use crate::organizer::localizer::Localizer;
+use crate::organizer::prices::list_conditions::choice_field;
+use crate::organizer::prices::sales_rules::{RulesCopy, copied_rules_field};
+use crate::organizer::prices::terms_editor::bulk::{parse_policy, parse_prices, policy_group, price_group};
+
+/// Maximum number of killed seats that can be copied.
+const COPIED_SEATS_MAX: usize = 10_000;
+
+/// The kind of change, from the field `change`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::organizer) enum ChangeKind {
+    Prices,
+    List,
+    Policy,
+    Rules,
+    Kills,
+    Cancel,
+}
+
+impl ChangeKind {
+    pub(in crate::organizer) fn from_fields(fields: &FormValues) -> Self {
+        match fields.get("change").as_str() {
+            "list" => Self::List,
+            "policy" => Self::Policy,
+            "rules" => Self::Rules,
+            "kills" => Self::Kills,
+            "cancel" => Self::Cancel,
+            _prices => Self::Prices,
+        }
+    }
+
+    pub(in crate::organizer) fn label(self, localizer: &Localizer) -> String {
+        match self {
+            Self::Prices => localizer.t("bulk-prices"),
+            Self::List => localizer.t("form-bulk-list"),
+            Self::Policy => localizer.t("bulk-policy"),
+            Self::Rules => localizer.t("rules-bulk"),
+            Self::Kills => localizer.t("bulk-kills"),
+            Self::Cancel => localizer.t("bulk-cancel"),
+        }
+    }
+}
+
+/// Builds the visible fields. `sources` are the performances whose kills or rules can be copied.
+pub(in crate::organizer) fn field_group(
+    organizer: &OrganizerContext,
+    selected: &[PerformanceDetails],
+    sources: Vec<FieldOption>,
+    fields: &FormValues,
+) -> FieldGroup {
+    let localizer = &organizer.localizer;
+    let reason = Field::text("reason", localizer.t("org-reason"))
+        .with_max_chars(REASON_CHARS_MAX)
+        .full_width()
+        .required();
+    let (hint, fields) = match ChangeKind::from_fields(fields) {
+        ChangeKind::Prices => return price_group(organizer, selected, fields),
+        ChangeKind::Policy => return policy_group(localizer),
+        ChangeKind::List => {
+            let keep = Field::checkbox("keep_overrides", localizer.t("form-bulk-keep"))
+                .with_hint(localizer.t("form-bulk-keep-hint"));
+            (
+                localizer.t("org-note-prices"),
+                vec![choice_field(organizer, organizer.grant.organization, None).full_width(), keep],
+            )
+        }
+        ChangeKind::Rules => {
+            let source =
+                Field::select("source", localizer.t("rules-copy-source"), sources).full_width().required();
+            (localizer.t("rules-bulk-hint"), vec![source, copied_rules_field(localizer)])
+        }
+        ChangeKind::Kills => {
+            let source = Field::select("source", localizer.t("bulk-source"), sources).full_width().required();
+            (localizer.t("bulk-kills-hint"), vec![source, reason])
+        }
+        ChangeKind::Cancel => (
+            localizer.t("org-call-off-words"),
+            vec![reason.with_hint(localizer.t("org-call-off-reason-hint"))],
+        ),
+    };
+    FieldGroup::new(String::new(), fields).with_hint(hint)
+}
+
+/// Parses the change. Returns `None` after recording errors at their fields.
+///
+/// # Errors
+/// Fails if the performance to copy kills or rules from cannot be accessed or read.
+pub(in crate::organizer) async fn parse_change(
+    organizer: &OrganizerContext,
+    selected: &[PerformanceDetails],
+    filled: &mut FormState,
+) -> Result<Option<Change>, Problem> {
+    let change = match ChangeKind::from_fields(&filled.fields) {
+        ChangeKind::Prices => Some(Change::Terms(parse_prices(organizer, selected, filled))),
+        ChangeKind::List => parse_list(filled).map(Change::List),
+        ChangeKind::Policy => Some(Change::Terms(parse_policy(&organizer.localizer, filled))),
+        ChangeKind::Rules => parse_rules(organizer, filled)?.map(Change::Rules),
+        ChangeKind::Kills => parse_kills(organizer, selected, filled).await?.map(Change::Kills),
+        ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(filled) }),
+    };
+    Ok(change.filter(|_change| filled.faulty.is_empty()))
+}
+
+fn parse_list(state: &mut FormState) -> Option<ListChange> {
+    let choice = state.fields.get("price_list").parse::<ListChoice>();
+    let choice = choice.map_err(|detail| state.faulty.add("price_list", detail)).ok()?;
+    Some(ListChange { choice, keeps_overrides: state.fields.contains("keep_overrides") })
+}
+
+fn parse_rules(organizer: &OrganizerContext, filled: &mut FormState) -> Result<Option<RulesCopy>, Problem> {
+    let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
+        filled.faulty.add("source", "must not be empty");
+        return Ok(None);
+    };
+    let copy = RulesCopy::new(organizer.load_performance(id)?, &filled.fields.get_all("rule"));
+    if copy.is_none() {
+        filled.faulty.add("rule", organizer.localizer.t("rules-fault-none-chosen"));
+    }
+    Ok(copy)
+}
+
+fn parse_reason(filled: &mut FormState) -> String {
+    let (reason, mut faults) = (strip_invisible(&filled.fields.get("reason")), FieldFaults::default());
+    if reason.trim().is_empty() {
+        faults.add("/reason", "must not be empty");
+    }
+    faults.check_text("/reason", &reason, REASON_CHARS_MAX);
+    filled.faulty.add_faults(faults, first_pointer_segment);
+    reason
+}
+
+async fn parse_kills(
+    organizer: &OrganizerContext,
+    selected: &[PerformanceDetails],
+    filled: &mut FormState,
+) -> Result<Option<KillCopy>, Problem> {
+    let (app, reason) = (&organizer.page_context.app, parse_reason(filled));
+    let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
+        filled.faulty.add("source", "must not be empty");
+        return Ok(None);
+    };
+    let source = organizer.load_performance(id)?;
+    let killed = read_kills(app, id, None).await?.killed;
+    if killed.is_empty() || killed.len() > COPIED_SEATS_MAX {
+        let most = organizer.localizer.format_number(COPIED_SEATS_MAX as u64);
+        filled.faulty.add("source", organizer.localizer.with("bulk-fault-source", "most", &most));
+        return Ok(None);
+    }
+    Ok(Some(KillCopy::new(app, &source.performance, &killed, selected, reason)?))
+}

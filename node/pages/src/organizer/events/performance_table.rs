@@ -1,0 +1,228 @@
+//! Table rows for an event's performances: one page of them, or all of them streamed.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use askama::Template;
+use axum::response::Response;
+use futures_util::TryStreamExt as _;
+use jiff::tz::TimeZone;
+use marquee_formats::datetime;
+use marquee_http::{App, Problem, web::streaming};
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{EventId, PerformanceId};
+use marquee_services::selling::reports::queries::SeatStatusCounts;
+use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::organizations::{Grant, Resource};
+use marquee_texts::FormattedTime;
+
+use crate::catalog::sale_state::SaleState;
+use crate::organizer::localizer::Localizer;
+use crate::organizer::view_models::{Badge, OccupancyBar, performance_badge};
+use crate::web::visit::{PageContext, PageLayout, render_template};
+
+/// Performances per page, and per batch when streaming.
+pub(in crate::organizer) const ROWS_PER_PAGE: usize = 50;
+
+/// Status filter for performances.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::organizer) enum StatusFilter {
+    Coming,
+    OnSale,
+    Cancelled,
+    Over,
+    All,
+}
+
+/// A batch of rows without the surrounding page.
+#[derive(Template)]
+#[template(path = "organizer/dates.html")]
+struct RowsFragment<'v> {
+    frame: &'v PageLayout,
+    rows: Vec<PerformanceRow>,
+}
+
+pub(in crate::organizer) struct PerformanceRow {
+    pub(in crate::organizer) id: String,
+    pub(in crate::organizer) href: String,
+    pub(in crate::organizer) when: FormattedTime,
+    pub(in crate::organizer) place: String,
+    pub(in crate::organizer) status: Badge,
+    pub(in crate::organizer) bar: OccupancyBar,
+    pub(in crate::organizer) prices: String,
+    pub(in crate::organizer) orders_href: String,
+    pub(in crate::organizer) edit_href: String,
+}
+
+impl StatusFilter {
+    pub(in crate::organizer) const ALL: [Self; 5] =
+        [Self::Coming, Self::OnSale, Self::Cancelled, Self::Over, Self::All];
+
+    pub(in crate::organizer) const fn query_value(self) -> &'static str {
+        match self {
+            Self::Coming => "coming",
+            Self::OnSale => "on-sale",
+            Self::Cancelled => "cancelled",
+            Self::Over => "over",
+            Self::All => "all",
+        }
+    }
+
+    pub(in crate::organizer) fn from_query_value(word: &str) -> Self {
+        Self::ALL.into_iter().find(|shown| shown.query_value() == word).unwrap_or(Self::Coming)
+    }
+
+    /// Returns the translated label.
+    pub(in crate::organizer) fn label(self, localizer: &Localizer) -> String {
+        match self {
+            Self::Coming => localizer.t("org-show-coming"),
+            Self::OnSale => localizer.t("org-show-on-sale"),
+            Self::Cancelled => localizer.t("org-show-cancelled"),
+            Self::Over => localizer.t("org-show-over"),
+            Self::All => localizer.t("org-show-all"),
+        }
+    }
+
+    fn matches(self, app: &App, performance: &Performance, now_ms: u64) -> bool {
+        let schedule = performance.schedule;
+        let takes_place = performance.status == PerformanceStatus::Scheduled;
+        match self {
+            Self::Coming | Self::All => true,
+            Self::OnSale => SaleState::of(app, performance, false, now_ms) == SaleState::OnSale,
+            Self::Cancelled => !takes_place,
+            Self::Over => schedule.starts_at_ms < now_ms,
+        }
+    }
+
+    /// Returns the default start of the time range for this filter.
+    pub(in crate::organizer) const fn default_start_ms(self, now_ms: u64) -> u64 {
+        match self {
+            Self::Coming | Self::OnSale => now_ms,
+            Self::Cancelled | Self::Over | Self::All => 0,
+        }
+    }
+}
+
+/// Selects performances of an event.
+pub(in crate::organizer) struct PerformanceSelector {
+    pub(in crate::organizer) event: EventId,
+    pub(in crate::organizer) shown: StatusFilter,
+    pub(in crate::organizer) from_ms: u64,
+    pub(in crate::organizer) after: Option<(u64, PerformanceId)>,
+    pub(in crate::organizer) now_ms: u64,
+}
+
+/// Parses a day and returns its start in the time zone of the event's first venue.
+pub(in crate::organizer) fn parse_day_start(
+    catalog: &CatalogIndex,
+    event: EventId,
+    text: &str,
+) -> Result<Option<u64>, ()> {
+    if text.trim().is_empty() {
+        return Ok(None);
+    }
+    let day = datetime::parse_date(text, None).map_err(|_no_day| ())?;
+    let first = catalog.performances_of(event).next();
+    let zone = first.map_or(TimeZone::UTC, |first| catalog.time_zone(first.venue));
+    let at = zone.to_timestamp(day.at(0, 0, 0, 0)).map_err(|_too_far| ())?;
+    Ok(Some(u64::try_from(at.as_millisecond()).unwrap_or(0)))
+}
+
+/// Returns up to `most` performances at the member's venues in start order, and whether more follow.
+pub(in crate::organizer) fn select_performances(
+    app: &App,
+    catalog: &CatalogIndex,
+    grant: &Grant,
+    wanted: &PerformanceSelector,
+    most: usize,
+) -> (Vec<Arc<Performance>>, bool) {
+    let PerformanceSelector { event, shown, from_ms, after, now_ms } = *wanted;
+    let begin = after.map_or(from_ms, |(start, _)| start.max(from_ms));
+    // A list from now on begins with the performances that have started and are still on sale.
+    let started = catalog
+        .listed_showtimes(event, now_ms)
+        .take_while(|performance| from_ms == now_ms && performance.schedule.starts_at_ms < now_ms);
+    let dates = started.chain(catalog.upcoming_for_event(event, begin));
+    let dates = dates.skip_while(|performance| {
+        after.is_some_and(|after| (performance.schedule.starts_at_ms, performance.id) <= after)
+    });
+    let mut found = Vec::new();
+    let walked = dates
+        .take_while(|performance| shown != StatusFilter::Over || shown.matches(app, performance, now_ms));
+    let walked = walked
+        .filter(|performance| grant.is_within_venue_limit(catalog, Resource::Performance(performance.id)));
+    let walked =
+        walked.filter(|performance| shown.matches(app, performance, now_ms)).try_for_each(|performance| {
+            if found.len() == most {
+                return ControlFlow::Break(());
+            }
+            found.push(Arc::clone(performance));
+            ControlFlow::Continue(())
+        });
+    (found, walked.is_break())
+}
+
+/// Builds the rows, including seat counts.
+pub(in crate::organizer) async fn build_rows(
+    app: &App,
+    localizer: &Localizer,
+    performances: &[Arc<Performance>],
+) -> Result<Vec<PerformanceRow>, Problem> {
+    let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
+    let counts = app.selling.fetch_seat_counts(&ids).await?;
+    let catalog = app.replica.catalog_cache().read();
+    let rows = performances.iter().zip(counts);
+    Ok(rows
+        .map(|(performance, counts)| PerformanceRow::new(app, &catalog, localizer, performance, counts))
+        .collect())
+}
+
+/// Streams a page with all the given performances.
+pub(in crate::organizer) fn stream_all_rows(
+    page_context: &PageContext,
+    page: &impl Template,
+    frame: PageLayout,
+    performances: Vec<Arc<Performance>>,
+) -> Result<Response, Problem> {
+    let (app, localizer) = (page_context.app.clone(), Localizer::new(page_context));
+    let batches = streaming::stream_batches(performances, ROWS_PER_PAGE).and_then(move |batch| {
+        let app = app.clone();
+        async move { build_rows(&app, &localizer, &batch).await }
+    });
+    let write = move |rows: Vec<PerformanceRow>| render_template(&RowsFragment { frame: &frame, rows });
+    page_context.render_streamed(page, batches, write)
+}
+
+impl PerformanceRow {
+    fn new(
+        app: &App,
+        catalog: &CatalogIndex,
+        localizer: &Localizer,
+        performance: &Performance,
+        counts: Option<SeatStatusCounts>,
+    ) -> Self {
+        let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
+        let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
+        let here = format!("/organizer/performances/{}", performance.id);
+        let amounts = performance.sale.prices.iter().map(|price| price.amount);
+        Self {
+            id: performance.id.to_string(),
+            when: localizer
+                .format_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue)),
+            place: if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") },
+            status: performance_badge(
+                app,
+                localizer,
+                performance,
+                counts,
+                catalog.draft(performance.event).is_some(),
+            ),
+            bar: OccupancyBar::new(localizer, counts),
+            prices: localizer.format_price_range(amounts, performance.sale.currency),
+            orders_href: format!("{here}/orders"),
+            edit_href: format!("{here}/edit"),
+            href: here,
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! `/organizer`, the Today page: recent sales, what needs attention, and today's performances.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
+use marquee_http::Problem;
+use marquee_http::extract::{Pagination, Query, encode_cursor};
+use marquee_services::selling::reports::queries::SeatStatusCounts;
+use marquee_state::catalog::entity::Performance;
+use marquee_state::organizations::Permission;
+use marquee_texts::FormattedTime;
+use serde::Deserialize;
+
+use super::attention::{self, AttentionGroup};
+use super::today::{self, RecentSales, TodayRow};
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::view_models::OccupancyBar;
+use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+
+#[derive(Template)]
+#[template(path = "organizer/dashboard.html")]
+struct DashboardPage {
+    frame: PageLayout,
+    sees_all: bool,
+    attention: Vec<AttentionGroup>,
+    today: Vec<TodayRow>,
+    more_today: Option<String>,
+    sales: Option<RecentSales>,
+    gaps: Gaps,
+    needs_setup: bool,
+}
+
+pub(in crate::organizer) struct UpcomingPerformanceRow {
+    pub(in crate::organizer) href: String,
+    pub(in crate::organizer) when: FormattedTime,
+    pub(in crate::organizer) place: String,
+    /// `None` if the member may not see sales.
+    pub(in crate::organizer) bar: Option<OccupancyBar>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(in crate::organizer) struct DashboardQuery {
+    /// The number of today's performances on earlier pages.
+    skip_today: usize,
+}
+
+/// Shows the Today page. A cursor belongs to the event list.
+pub(in crate::organizer) async fn show_dashboard(
+    page_context: PageContext,
+    Query(query): Query<DashboardQuery>,
+    page: Pagination,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    if let Some(cursor) = page.decode_cursor::<usize>()?.and_then(encode_cursor) {
+        return Ok(redirect_to(&format!("/organizer/events?cursor={cursor}")));
+    }
+    let frame = organizer.page_context.layout(NavItem::Organize);
+    let needs_setup = frame.may_open("/organizer/setup") && !super::setup::is_complete(&organizer);
+    let (items, today, (sales, gaps)) = tokio::join!(
+        Box::pin(attention::list_items(&organizer, &frame)),
+        Box::pin(today::list_performances(&organizer, query.skip_today)),
+        Box::pin(today::sum_recent_sales(&organizer)),
+    );
+    let (today, has_more_today) = today?;
+    organizer.page_context.render(&DashboardPage {
+        frame,
+        sees_all: organizer.is_operator(),
+        attention: attention::group_by_kind(items),
+        more_today: has_more_today
+            .then(|| format!("/organizer?skip_today={}", query.skip_today + today.len())),
+        today,
+        sales,
+        gaps,
+        needs_setup,
+    })
+}
+
+pub(in crate::organizer) fn performance_row(
+    organizer: &OrganizerContext,
+    performance: &Performance,
+    counts: Option<SeatStatusCounts>,
+) -> UpcomingPerformanceRow {
+    let bar =
+        organizer.grant.has(Permission::ViewSales).then(|| OccupancyBar::new(&organizer.localizer, counts));
+    // A performance's own page consists of sales figures.
+    let subpage = if bar.is_some() { "" } else { "/orders" };
+    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let zone = catalog.time_zone(performance.venue);
+    let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
+    let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
+    let place = if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") };
+    UpcomingPerformanceRow {
+        href: format!("/organizer/performances/{}{subpage}", performance.id),
+        when: organizer.localizer.format_time(performance.schedule.starts_at_ms, &zone),
+        place,
+        bar,
+    }
+}

@@ -1,0 +1,159 @@
+//! `/organizer/search`: the first matching events, customers and purchases, each with a link to the full list.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
+use marquee_http::Problem;
+use marquee_http::extract::{Query, encode_cursor};
+use marquee_http::selling::customers::truncate_search;
+use marquee_search::fold::fold;
+use marquee_services::selling::reports::order_list::OrderListParams;
+use serde::Deserialize;
+
+use super::lookup_hits::{LookupHits, ROOT};
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::events::event_list;
+use crate::organizer::orders::order_filters::{encode_param, select_orders};
+use crate::organizer::orders::purchase_rows::PurchaseRow;
+use crate::organizer::orders::{customers, order_list};
+use crate::support::reservations::ReservationHit;
+use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+
+const HITS_PER_KIND: usize = 5;
+
+/// The search text of a list.
+#[derive(Deserialize)]
+pub(in crate::organizer) struct SearchQuery {
+    #[serde(default)]
+    q: String,
+}
+
+impl SearchQuery {
+    pub(in crate::organizer) fn text(&self) -> String {
+        truncate_search(self.q.trim())
+    }
+
+    pub(in crate::organizer) fn filter(&self) -> WordFilter {
+        WordFilter(fold(&self.text()))
+    }
+
+    /// Returns the URL of the list at `path` without its first `skip` matches.
+    pub(in crate::organizer) fn page_link(&self, path: &str, skip: usize) -> String {
+        format!(
+            "{path}?{}cursor={}",
+            encode_param("q", &self.text()),
+            encode_cursor(skip).unwrap_or_default()
+        )
+    }
+}
+
+/// Matches texts that contain all of some words, ignoring case and accents.
+pub(in crate::organizer) struct WordFilter(String);
+
+impl WordFilter {
+    pub(in crate::organizer) fn longest_word(&self) -> Option<&str> {
+        self.0.split_whitespace().max_by_key(|word| word.len())
+    }
+
+    pub(in crate::organizer) fn matches(&self, text: &str) -> bool {
+        let folded = fold(text);
+        self.0.split_whitespace().all(|word| folded.contains(word))
+    }
+}
+
+pub(crate) struct SearchHit {
+    pub(crate) href: String,
+    pub(crate) title: String,
+    pub(crate) detail: String,
+}
+
+struct HitGroup {
+    /// The last segment of the full list's path.
+    list: &'static str,
+    title_key: &'static str,
+    hits: Vec<SearchHit>,
+    has_more: bool,
+}
+
+#[derive(Template)]
+#[template(path = "organizer/search.html")]
+pub(in crate::organizer) struct SearchPage {
+    frame: PageLayout,
+    reservations: Vec<ReservationHit>,
+    words: String,
+    groups: Vec<HitGroup>,
+    lookup: LookupHits,
+    gaps: Gaps,
+}
+
+impl SearchPage {
+    /// Creates the page without results.
+    pub(in crate::organizer) fn new(organizer: &OrganizerContext, words: String) -> Self {
+        Self {
+            frame: organizer.page_context.layout(NavItem::Organize),
+            reservations: Vec::new(),
+            words,
+            groups: Vec::new(),
+            lookup: LookupHits::default(),
+            gaps: Gaps::default(),
+        }
+    }
+}
+
+/// Shows the matches. An order's number opens that order.
+pub(in crate::organizer) async fn show_results(
+    page_context: PageContext,
+    Query(mut params): Query<OrderListParams>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let query = SearchQuery { q: params.q.take().unwrap_or_default() };
+    let (words, mut groups, mut gaps) = (query.text(), Vec::new(), Gaps::default());
+    if let Ok(Some(order)) = order_list::resolve_order_number(&organizer, &words).await {
+        return Ok(redirect_to(&organizer.order_path(order)));
+    }
+    let mut reservations = Vec::new();
+    let mut lookup = LookupHits::default();
+    if !words.is_empty() {
+        groups.push(event_hits(&organizer, &query));
+
+        let mut scan = organizer.page_context.app.selling.scan_customers(&organizer.grant, &words, None);
+        let found = Box::pin(scan.page(None, HITS_PER_KIND)).await;
+        let hits =
+            found.customers.iter().map(|customer| customers::search_hit(&organizer, customer)).collect();
+        groups.push(HitGroup {
+            list: "customers",
+            title_key: "customers-title",
+            hits,
+            has_more: found.next.is_some(),
+        });
+        gaps.merge(found.gaps);
+
+        params.q = Some(words.clone());
+        let selected = select_orders(&organizer, &params)?.per_purchase();
+        let (found, reserved) = tokio::join!(selected.page(None, HITS_PER_KIND), selected.reservations());
+        reservations = ReservationHit::list(&organizer.page_context, &reserved);
+        lookup = LookupHits::load(&organizer.page_context, selected.look_up(&found).await, ROOT).await?;
+        let rows = PurchaseRow::list(&organizer.page_context, &found.orders, &mut gaps).await?;
+        let hits = rows.into_iter().map(|row| order_list::search_hit(ROOT, row)).collect();
+        groups.push(HitGroup {
+            list: "orders",
+            title_key: "org-orders",
+            hits,
+            has_more: found.next.is_some(),
+        });
+        gaps.merge(found.gaps);
+    }
+    groups.retain(|group| group.has_more || !group.hits.is_empty());
+    let frame = organizer.page_context.layout(NavItem::Organize);
+    organizer.page_context.render(&SearchPage { frame, reservations, words, groups, lookup, gaps })
+}
+
+fn event_hits(organizer: &OrganizerContext, query: &SearchQuery) -> HitGroup {
+    let (events, has_more) = event_list::find_events(organizer, query, 0, HITS_PER_KIND);
+    let hits = events.into_iter().map(|overview| SearchHit {
+        href: format!("/organizer/events/{}", overview.event.id),
+        title: overview.event.facts.title.clone(),
+        detail: overview.summary,
+    });
+    HitGroup { list: "events", title_key: "staff-events", hits: hits.collect(), has_more }
+}

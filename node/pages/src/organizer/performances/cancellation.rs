@@ -1,0 +1,135 @@
+//! `/organizer/performances/{id}/cancellation`: shows the impact of cancelling a performance, then confirms
+//! it.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::PerformanceId;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::office::read_ledger;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::reports::queries::SeatStatusCounts;
+use marquee_state::catalog::command::Action;
+
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
+use crate::organizer::forms::form_state::FormState;
+use crate::organizer::view_models::{Breadcrumb, format_amounts};
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+#[derive(Template)]
+#[template(path = "organizer/calling_off.html")]
+struct CancelPerformancePage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    lead: String,
+    orders_href: String,
+    problem: Option<ProblemView>,
+    orders: String,
+    tickets: String,
+    money: String,
+    waiting: String,
+    held: String,
+    /// The warning that unpaid baskets lose their seats at other performances too.
+    unpaid_baskets: Option<String>,
+    is_anybody_affected: bool,
+    form: FormView,
+}
+
+/// Shows the affected orders, tickets and amounts.
+pub(in crate::organizer) async fn preview_cancellation(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
+    if !is_still_scheduled(&showing) {
+        return Ok(redirect_to(&format!("/organizer/performances/{id}")));
+    }
+    let filled = FormState::from_fields(version_field(&showing));
+    organizer.page_context.render(&build_page(&organizer, &showing, &filled).await?)
+}
+
+fn version_field(showing: &PerformanceDetails) -> FormValues {
+    FormValues::from_pairs([("version", showing.performance.stamp.version.to_string())])
+}
+
+/// Returns whether a performance is still scheduled. Forms for a cancelled one redirect to its page, which
+/// shows the reason.
+pub(in crate::organizer) fn is_still_scheduled(showing: &PerformanceDetails) -> bool {
+    showing.performance.status == PerformanceStatus::Scheduled
+}
+
+/// Cancels the performance.
+pub(in crate::organizer) async fn cancel_performance(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let mut filled = FormState::from_submission(&posted);
+    let (version, reason) = (filled.version(), filled.fields.get("reason"));
+    let action = Action::CancelPerformance { performance: id, version, reason };
+    // Do not check the status first, so that a repeated submission gets the original response.
+    let showing = organizer.load_performance(id)?;
+    match organizer.submit_action(&posted, &mut filled, Some(action), first_pointer_segment).await? {
+        Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}?done=cancelled"))),
+        None if !is_still_scheduled(&showing) => Ok(redirect_to(&format!("/organizer/performances/{id}"))),
+        None => {
+            filled.refresh_after_conflict(version_field(&showing));
+            organizer.show_rejected_form(&filled, &build_page(&organizer, &showing, &filled).await?)
+        }
+    }
+}
+
+async fn build_page(
+    organizer: &OrganizerContext,
+    showing: &PerformanceDetails,
+    filled: &FormState,
+) -> Result<CancelPerformancePage, Problem> {
+    let localizer = &organizer.localizer;
+    let performance = &showing.performance;
+    let event = &showing.event;
+    let takings = organizer.page_context.app.selling.uncached_revenue(performance.id).await?;
+    let counts = organizer
+        .page_context
+        .app
+        .selling
+        .ledger_performance(performance.id)?
+        .map(|sold| SeatStatusCounts::from_performance(&sold));
+    let held = counts.map_or(0, |counts| counts.held);
+    let unpaid_baskets = read_ledger(&organizer.page_context.app.replica, |ledger| {
+        ledger.count_unpaid_baskets(performance.id)
+    })?;
+    let here = format!("/organizer/performances/{}", performance.id);
+    let when = localizer.format_time(performance.schedule.starts_at_ms, &showing.zone);
+    let reason = Field::with_kind("textarea", "reason", localizer.t("org-reason"))
+        .with_hint(localizer.t("org-call-off-reason-hint"))
+        .with_max_chars(REASON_CHARS_MAX)
+        .full_width()
+        .required();
+    let groups = vec![FieldGroup::new(String::new(), vec![reason])];
+    let form = FormView::new(localizer, format!("{here}/cancellation"), groups, filled);
+    Ok(CancelPerformancePage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, showing, &when),
+        lead: format!("{}, {}", event.facts.title, when.text),
+        orders_href: format!("{here}/orders"),
+        problem: filled.problem_view(),
+        orders: localizer.format_number(takings.booked),
+        tickets: localizer.format_number(takings.tickets),
+        money: format_amounts(localizer, &takings, Some(performance.sale.currency), |sums| sums.at_stake),
+        waiting: localizer.format_number(takings.waiting),
+        held: localizer.format_number(held.into()),
+        unpaid_baskets: (unpaid_baskets > 0)
+            .then(|| localizer.count("org-call-off-unpaid-baskets", unpaid_baskets as u64)),
+        is_anybody_affected: takings.booked > 0 || takings.waiting > 0 || held > 0,
+        form: form
+            .with_hidden_field("version", filled.fields.get("version"))
+            .with_submit_label(localizer.t("org-call-off"))
+            .with_cancel_link(here),
+    })
+}

@@ -1,0 +1,179 @@
+//! `/organizer/performances/{id}/comps`: issues complimentary tickets.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_formats::numbers::parse_integer;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_http::selling::exchanges;
+use marquee_ledger::PerformanceId;
+use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::use_cases::{self, Contact, REASON_CHARS_MAX};
+use serde_json::{Value, json};
+
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
+use crate::organizer::forms::form_state::FormState;
+use crate::organizer::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+/// Maximum number of seat numbers that are read from the form.
+const MAX_NAMED_SEATS: usize = 200;
+
+#[derive(Template)]
+#[template(path = "organizer/comps.html")]
+struct CompsPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    problem: Option<ProblemView>,
+    form: FormView,
+}
+
+/// Shows the form for issuing complimentary tickets.
+pub(in crate::organizer) async fn show_comp_form(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
+    let filled = FormState::from_fields(FormValues::from_pairs([("quantity", "2")]));
+    organizer.page_context.render(&build_page(&organizer, &details, &hall, &filled))
+}
+
+/// Books the tickets and redirects to their order.
+pub(in crate::organizer) async fn submit_comps(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
+    let mut filled = FormState::from_submission(&posted);
+    if let Some(body) = parse_selection(&organizer, &hall, &mut filled) {
+        let issued = async {
+            let selection = exchanges::parse_selection(&organizer.page_context.app, id, &body.to_string())?;
+            let [email, name, reason] = ["email", "name", "reason"].map(|name| posted.form.get(name));
+            let (key, secret) = (posted.idempotency_key(), posted.derive_token());
+            let recipient = Contact::new(Some(email), Some(name));
+            use_cases::issue_comps(
+                &organizer.page_context.context(),
+                key,
+                secret,
+                id,
+                selection,
+                recipient,
+                &reason,
+            )
+            .await
+        };
+        let field_of = |pointer: &str| match first_pointer_segment(pointer).as_str() {
+            "best_available" | "areas" => "quantity".to_owned(),
+            other => other.to_owned(),
+        };
+        if let Some(order) = filled.record_result(issued.await, field_of)? {
+            return Ok(redirect_to(&organizer.order_path(order)));
+        }
+    }
+    organizer.show_rejected_form(&filled, &build_page(&organizer, &details, &hall, &filled))
+}
+
+/// Returns the chosen seats as the API's JSON, or `None` after recording an error.
+fn parse_selection(organizer: &OrganizerContext, hall: &HallMap, filled: &mut FormState) -> Option<Value> {
+    let FormState { fields, faulty, .. } = filled;
+    let (place, row, numbers) = (fields.get("place"), fields.get("row"), fields.get_list("seats"));
+    let section = place.strip_prefix("section:");
+    if row.is_empty() && numbers.is_empty() {
+        let Some(quantity @ 1..) = parse_integer::<u16>(&fields.get("quantity"), "quantity") else {
+            faulty.add("quantity", "must be greater than zero");
+            return None;
+        };
+        return Some(match place.strip_prefix("area:") {
+            Some(area) => json!({"areas": [{"area": area, "quantity": quantity}]}),
+            None => json!({"best_available": {"quantity": quantity, "section": section}}),
+        });
+    }
+    if numbers.is_empty() {
+        faulty.add("seats", "must not be empty");
+        return None;
+    }
+    let seats = (0..).map_while(|index| Some((index, hall.seat(index)?)));
+    let in_row: Vec<_> = seats
+        .filter(|(_index, seat)| {
+            section.is_none_or(|section| section == seat.section)
+                && seat.table.unwrap_or(seat.row).eq_ignore_ascii_case(&row)
+        })
+        .collect();
+    let mut ids = Vec::new();
+    for number in numbers.iter().take(MAX_NAMED_SEATS + 1) {
+        let mut found = in_row.iter().filter(|(_index, seat)| seat.number.eq_ignore_ascii_case(number));
+        let (Some((index, _seat)), None) = (found.next(), found.next()) else {
+            faulty.add(
+                "seats",
+                organizer.localizer.with("comps-unknown-seat", "seat", &format!("{row} {number}")),
+            );
+            return None;
+        };
+        ids.push(hall.id_prefix().seat_id(*index).to_string());
+    }
+    Some(json!({"seats": ids}))
+}
+
+fn build_page(
+    organizer: &OrganizerContext,
+    details: &PerformanceDetails,
+    hall: &HallMap,
+    filled: &FormState,
+) -> CompsPage {
+    let localizer = &organizer.localizer;
+    let mut places = vec![FieldOption::new("", localizer.t("comps-any-section"))];
+    places.extend(
+        hall.map
+            .sections
+            .iter()
+            .map(|section| FieldOption::new(format!("section:{}", section.name), &section.name)),
+    );
+    places.extend((0..).zip(&hall.map.areas).map(|(index, area)| {
+        let label = localizer.with("comps-area", "name", &area.name);
+        FieldOption::new(format!("area:{}", hall.id_prefix().area_id(index)), label)
+    }));
+    let seats = vec![
+        Field::select("place", localizer.t("comps-place"), places),
+        Field::number("quantity", localizer.t("comps-quantity")),
+        Field::text("row", localizer.t("comps-row")),
+        Field::text("seats", localizer.t("comps-seats"))
+            .repeated()
+            .with_hint(localizer.t("comps-seats-hint")),
+    ];
+    let reason =
+        Field::text("reason", localizer.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width();
+    let recipient = vec![
+        Field::text("name", localizer.t("name")),
+        Field::with_kind("email", "email", localizer.t("email")).required(),
+        reason.with_hint(localizer.t("comps-reason-hint")).required(),
+    ];
+    let groups = vec![
+        FieldGroup::new(localizer.t("comps-tickets"), seats).with_hint(localizer.t("comps-tickets-hint")),
+        FieldGroup::new(localizer.t("comps-recipient"), recipient),
+    ];
+    let form = FormView::new(
+        localizer,
+        format!("/organizer/performances/{}/comps", details.performance.id),
+        groups,
+        filled,
+    );
+    let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
+    CompsPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, details, &when),
+        heading: localizer.t("comps-title"),
+        problem: filled.problem_view(),
+        form: form.with_submit_label(localizer.t("comps-issue")),
+    }
+}

@@ -1,0 +1,323 @@
+//! `/organizer/performances/{id}`: live sales of a performance. Without JavaScript, reloading shows the
+//! current figures.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_cluster::queries::indexed::Gaps;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::order_rate::{WINDOW_MINUTES, orders_per_minute};
+use marquee_cluster::reports::revenue::RevenueTotals;
+use marquee_http::Problem;
+use marquee_http::api::display_text::{distinct_hall_name, format_venue};
+use marquee_http::catalog::publishing::preview_path;
+use marquee_http::extract::{Id, Query};
+use marquee_ledger::PerformanceId;
+use marquee_ledger::change::SeatStatus;
+use marquee_ledger::terms::PerformanceStatus;
+use marquee_services::organizations::storefronts::event_path;
+use marquee_services::selling::reports::queries::SeatStatusCounts;
+use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::{PerformanceDetails, SeatMapState};
+use marquee_texts::FormattedTime;
+
+use super::add_ons::AddOnTable;
+use super::reservations::{ReservationRow, reservation_rows};
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::books::balances::balances_path;
+use crate::organizer::view_models::{Badge, Breadcrumb, OccupancyBar, format_amounts, performance_badge};
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+/// Timeout for computing the performance's revenue.
+const REVENUE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
+#[derive(Template)]
+#[template(path = "organizer/live.html")]
+struct LiveSalesPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    here: String,
+    event_href: String,
+    public_href: String,
+    analytics_href: String,
+    balances_href: String,
+    title: String,
+    when: FormattedTime,
+    place: String,
+    status: Badge,
+    on_sale: String,
+    cancelled: Option<RefundProgressView>,
+    /// After a rescheduling: the previous start, and the number of attendance confirmations.
+    moved: Option<String>,
+    /// Success message shown after the performance was cancelled or rescheduled.
+    told: Option<String>,
+    bar: OccupancyBar,
+    /// The number of parties that wait for an offer, if the event has opted in.
+    waiting_parties: Option<String>,
+    free: String,
+    held: String,
+    killed: String,
+    money: Option<SalesTotalsView>,
+    minutes: OrdersPerMinuteChart,
+    rows: Vec<CategoryRow>,
+    add_ons: AddOnTable,
+    /// The sales that `add_ons` lacks.
+    gaps: Gaps,
+    reservations: Vec<ReservationRow>,
+    is_scheduled: bool,
+}
+
+/// Refund progress of a cancelled performance.
+struct RefundProgressView {
+    reason: String,
+    progress: String,
+    is_done: bool,
+    has_unpaid_refunds: bool,
+}
+
+struct SalesTotalsView {
+    revenue: String,
+    refunded: String,
+    tickets: String,
+    orders: String,
+    waiting: String,
+    refunds_failed: Option<String>,
+}
+
+/// Orders per minute, as the bars of a chart 60 units high.
+struct OrdersPerMinuteChart {
+    bars: Vec<(usize, u32, u32)>,
+    words: String,
+}
+
+struct CategoryRow {
+    name: String,
+    color: String,
+    sold: String,
+    held: String,
+    free: String,
+    killed: String,
+    revenue: String,
+}
+
+/// Query parameter that the redirect sets after a cancellation or rescheduling, to show a success message.
+#[derive(Debug, serde::Deserialize)]
+pub(in crate::organizer) struct LiveSalesQuery {
+    #[serde(default)]
+    done: String,
+}
+
+/// Shows the live sales of a performance.
+pub(in crate::organizer) async fn show_live_sales(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+    Query(LiveSalesQuery { done }): Query<LiveSalesQuery>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
+    let app = organizer.page_context.app.clone();
+    let now_ms = organizer.localizer.now_ms();
+    // Reading a stadium's seats takes milliseconds, so use a blocking thread.
+    let read = move || -> Result<_, Failure> {
+        let seats = app.selling.current_seats(id)?;
+        let minutes = orders_per_minute(&app.replica.snapshot()?.ledger()?, id, now_ms)?;
+        Ok((seats, minutes))
+    };
+    let read = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?;
+    let (seats, minutes) = read?;
+    let seats = seats.ok_or_else(|| Problem::not_found("performance"))?;
+    let takings =
+        organizer.page_context.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
+    let (add_ons, gaps) = AddOnTable::load(&organizer, RevenueScope::Performance(id)).await?;
+    let reservations = reservation_rows(&organizer, &showing)?;
+    let cancelled = RefundProgressView::load(&organizer, &showing, takings.as_deref()).await?;
+    let page = build_page(&organizer, &showing, &seats, &minutes, takings.as_deref(), reservations, &done);
+    let waitlist =
+        organizer.page_context.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
+    let waiting_parties = showing
+        .event
+        .facts
+        .waitlist_offers
+        .then(|| organizer.localizer.format_number(waitlist.waiting.into()));
+    organizer.page_context.render(&LiveSalesPage { cancelled, waiting_parties, add_ons, gaps, ..page })
+}
+
+fn build_page(
+    organizer: &OrganizerContext,
+    showing: &PerformanceDetails,
+    seats: &SeatMapState,
+    minutes: &[u32; WINDOW_MINUTES],
+    takings: Option<&RevenueTotals>,
+    reservations: Vec<ReservationRow>,
+    done: &str,
+) -> LiveSalesPage {
+    let localizer = &organizer.localizer;
+    let performance = &showing.performance;
+    let event = &showing.event;
+    let counts = SeatStatusCounts::from_performance(&seats.performance);
+    let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
+    let schedule = performance.schedule;
+    let when = localizer.format_time(schedule.starts_at_ms, &showing.zone);
+    let from = localizer.format_time(schedule.on_sale_from_ms, &showing.zone);
+    let until = localizer.format_time(schedule.on_sale_until_ms, &showing.zone);
+    let is_scheduled = performance.status == PerformanceStatus::Scheduled;
+    LiveSalesPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![
+            Breadcrumb::dashboard(localizer),
+            Breadcrumb::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
+        ],
+        here: format!("/organizer/performances/{}", performance.id),
+        event_href: format!("/organizer/events/{}", event.id),
+        public_href: preview_path(event).unwrap_or_else(|| {
+            if schedule.is_planned() {
+                event_path(&organizer.page_context.app.replica.catalog_cache().read(), event)
+            } else {
+                format!("/performances/{}", performance.id)
+            }
+        }),
+        analytics_href: format!("/organizer/analytics?performance={}", performance.id),
+        balances_href: format!("{}?performance={}", balances_path(performance.venue), performance.id),
+        title: event.facts.title.clone(),
+        place: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
+        status: performance_badge(
+            &organizer.page_context.app,
+            localizer,
+            performance,
+            Some(counts),
+            event.is_draft(),
+        ),
+        on_sale: if schedule.is_planned() {
+            localizer.t("org-status-not-yet")
+        } else {
+            localizer.with2("org-on-sale-span", "from", &from.text, "until", &until.text)
+        },
+        when,
+        cancelled: None,
+        moved: performance.moved_from_ms.filter(|_from| is_scheduled).map(|from_ms| {
+            let before = localizer.format_time(from_ms, &showing.zone);
+            let coming = localizer.count("org-coming", seats.performance.coming.into());
+            format!("{} {coming}", localizer.with("org-moved-from", "before", &before.text))
+        }),
+        told: match done {
+            "cancelled" => Some(localizer.t("org-told-cancelled")),
+            "rescheduled" => Some(localizer.t("org-told-rescheduled")),
+            _nothing => None,
+        },
+        bar: OccupancyBar::new(localizer, Some(counts)),
+        waiting_parties: None,
+        add_ons: AddOnTable::default(),
+        gaps: Gaps::default(),
+        free: localizer.format_number(counts.free.into()),
+        held: localizer.format_number(counts.held.into()),
+        killed: localizer.format_number(counts.killed.into()),
+        money: takings.map(|takings| SalesTotalsView {
+            revenue: format_amounts(localizer, takings, Some(performance.sale.currency), |sums| sums.net),
+            refunded: format_amounts(localizer, takings, Some(performance.sale.currency), |sums| {
+                sums.refunded
+            }),
+            tickets: localizer.format_number(takings.tickets),
+            orders: localizer.format_number(takings.booked),
+            waiting: localizer.format_number(takings.waiting),
+            refunds_failed: (takings.refunds_failed > 0)
+                .then(|| localizer.count("org-refunds-failed", takings.refunds_failed)),
+        }),
+        minutes: OrdersPerMinuteChart::new(organizer, minutes),
+        rows: category_rows(organizer, showing, seats, takings),
+        reservations,
+        is_scheduled,
+    }
+}
+
+impl RefundProgressView {
+    /// Returns `None` for a scheduled performance.
+    async fn load(
+        organizer: &OrganizerContext,
+        showing: &PerformanceDetails,
+        takings: Option<&RevenueTotals>,
+    ) -> Result<Option<Self>, Failure> {
+        let performance = &showing.performance;
+        if performance.status == PerformanceStatus::Scheduled {
+            return Ok(None);
+        }
+        let localizer = &organizer.localizer;
+        let app = organizer.page_context.app.clone();
+        let id = performance.id;
+        // The totals count a refund for the order that has the payment, which may be for another performance.
+        let counted = tokio::task::spawn_blocking(move || app.selling.count_unpaid_refunds(id));
+        let unpaid = counted.await.map_err(|_stopped| Failure::Stopping)?? as u64;
+        let left = takings.map_or(0, |takings| takings.booked);
+        let is_done = takings.is_some() && left == 0 && unpaid == 0;
+        let progress = match (takings, is_done) {
+            (None, _) => localizer.t("org-counting"),
+            (Some(_), true) => localizer.t("org-cancelled-all-refunded"),
+            (Some(_), false) => {
+                let (left, unpaid) = (localizer.format_number(left), localizer.format_number(unpaid));
+                localizer.with2("org-cancelled-progress", "orders", &left, "refunds", &unpaid)
+            }
+        };
+        let reason = performance.cancelled_because.clone();
+        Ok(Some(Self { reason, progress, is_done, has_unpaid_refunds: unpaid > 0 }))
+    }
+}
+
+impl OrdersPerMinuteChart {
+    fn new(organizer: &OrganizerContext, minutes: &[u32; WINDOW_MINUTES]) -> Self {
+        let most = u64::from(*minutes.iter().max().unwrap_or(&0)).max(1);
+        let bars = minutes.iter().enumerate().map(|(nth, count)| {
+            // The height is at most 60, so the cast is lossless.
+            let height = (u64::from(*count) * 60 / most) as u32;
+            (nth * 10, 60 - height, height)
+        });
+        let all: u64 = minutes.iter().map(|count| u64::from(*count)).sum();
+        let last = minutes.last().copied().unwrap_or(0);
+        let (all, last) =
+            (organizer.localizer.format_number(all), organizer.localizer.format_number(last.into()));
+        Self {
+            bars: bars.collect(),
+            words: organizer.localizer.with2("org-minutes-words", "all", &all, "last", &last),
+        }
+    }
+}
+
+/// Returns seat counts and revenue by price category.
+fn category_rows(
+    organizer: &OrganizerContext,
+    showing: &PerformanceDetails,
+    seats: &SeatMapState,
+    takings: Option<&RevenueTotals>,
+) -> Vec<CategoryRow> {
+    let localizer = &organizer.localizer;
+    let map = &seats.map.map;
+    let mut counts = vec![SeatStatusCounts::default(); map.categories.len()];
+    for (status, category) in seats.availability.statuses.iter().zip(&map.seats.categories) {
+        let Some(count) = counts.get_mut(usize::from(*category)) else { continue };
+        match status {
+            SeatStatus::Free => count.free += 1,
+            SeatStatus::Held => count.held += 1,
+            SeatStatus::Booked => count.booked += 1,
+            SeatStatus::Killed => count.killed += 1,
+        }
+    }
+    for (area, known) in map.areas.iter().zip(&seats.performance.areas) {
+        let Some(count) = counts.get_mut(usize::from(area.category)) else { continue };
+        count.free += known.free;
+        count.held += known.held;
+        count.booked += known.booked;
+    }
+    let currency = showing.performance.sale.currency;
+    let rows = (0u8..).zip(&map.categories).zip(counts).map(|((index, category), counts)| {
+        let number = |places: u32| localizer.format_number(places.into());
+        let brought = takings.map(|takings| takings.categories.get(&index).copied().unwrap_or_default());
+        CategoryRow {
+            name: category.name.clone(),
+            color: category.color.clone(),
+            sold: number(counts.booked),
+            held: number(counts.held),
+            free: number(counts.free),
+            killed: number(counts.killed),
+            revenue: brought
+                .map_or_else(|| "…".to_owned(), |brought| localizer.format_money(brought.amount, currency)),
+        }
+    });
+    rows.collect()
+}

@@ -1,0 +1,362 @@
+//! `/organizer/events/{id}/series`: creates many performances at once, after a preview of all of them.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use axum::response::Response;
+use marquee_formats::datetime;
+use marquee_formats::forms::SeriesForm;
+use marquee_formats::forms::series::WEEKDAYS;
+use marquee_http::Problem;
+use marquee_http::extract::{Id, Query};
+use marquee_ledger::EventId;
+use marquee_services::catalog::terms::{
+    ResolvedTerms, Resolver, lost_charge_warnings, move_first_terms_to_event,
+};
+use marquee_state::catalog::command::{Action, PerformanceOffer};
+use marquee_state::catalog::entity::{Event, Schedule};
+use marquee_state::catalog::validation::FieldFaults;
+
+use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
+use super::performance_form::{time_field, time_zone_hint};
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::events::bulk_actions::run_actions;
+use crate::organizer::forms::form::{
+    Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
+};
+use crate::organizer::forms::form_state::FormState;
+use crate::organizer::localizer::Localizer;
+use crate::organizer::prices::terms_editor::performance_groups::{describe_buyer_prices, describe_list};
+use crate::organizer::prices::terms_editor::performance_input::{
+    self, EnteredTerms, INHERITED_CODES, INHERITED_TYPES,
+};
+use crate::organizer::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+const MINUTE_MS: u64 = 60_000;
+/// Maximum offset of the door opening and the end of sales from the start, in minutes.
+const START_OFFSET_MINUTES_MAX: u64 = 24 * 60;
+
+#[derive(Template)]
+#[template(path = "organizer/series.html")]
+struct SeriesPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    heading: String,
+    lead: String,
+    problem: Option<ProblemView>,
+    form: Option<FormView>,
+    preview: Option<SeriesPreview>,
+}
+
+/// The performances that would be created.
+struct SeriesPreview {
+    count: String,
+    create: String,
+    /// The buyer's prices under each price list that applies.
+    prices: Vec<String>,
+    months: Vec<MonthPreview>,
+    /// Start times at which the hall is already in use.
+    taken: Vec<String>,
+}
+
+struct MonthPreview {
+    name: String,
+    count: String,
+    dates: Vec<String>,
+}
+
+/// A validated series.
+#[derive(Default)]
+struct Series {
+    /// The terms under each price list that applies.
+    variants: Vec<(ResolvedTerms, PerformanceOffer)>,
+    /// Each performance's schedule, and the index of its variant.
+    performances: Vec<(Schedule, usize)>,
+}
+
+/// Shows the series form.
+pub(in crate::organizer) async fn show_series_form(
+    page_context: PageContext,
+    Id(id): Id<EventId>,
+    Query(query): Query<HallQuery>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
+    let Some(hall) = initial_hall(&organizer, id, &query) else {
+        return organizer.page_context.render(&build_page(&organizer, &event, None, &FormState::default()));
+    };
+    let mut state = hall.blank_form();
+    state.fields.push("sale_ends_before", "0");
+    let terms = EnteredTerms::read(
+        &organizer,
+        hall.new_request(&organizer, id)?,
+        None,
+        &hall.venue.facts.country,
+        &mut state,
+    );
+    organizer.page_context.render(&build_page(&organizer, &event, Some(&*terms), &state.without_errors()))
+}
+
+/// Shows the preview, or creates the performances once it is confirmed.
+pub(in crate::organizer) async fn preview_or_create_series(
+    page_context: PageContext,
+    Id(id): Id<EventId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let event = organizer.load_event(id)?;
+    let hall = SelectedHall::from_form(&organizer, &posted.form)?;
+    let (mut state, country) = (FormState::from_submission(&posted), &hall.venue.facts.country);
+    organizer.localizer.normalize_time_fields(country, &mut state.fields);
+    let schedules = parse_schedules(&organizer, &hall, &mut state);
+    let terms = EnteredTerms::read(
+        &organizer,
+        hall.new_request(&organizer, id)?,
+        schedules.first().copied(),
+        country,
+        &mut state,
+    );
+    let page = |state: &FormState| build_page(&organizer, &event, Some(&*terms), state);
+    if performance_input::is_refresh(&state.fields) {
+        return organizer.page_context.render(&page(&state.without_errors()));
+    }
+    let Some(series) = resolve_series(&organizer, &terms, schedules, &mut state) else {
+        return organizer.show_rejected_form(&state, &page(&state));
+    };
+    // Create only what was previewed: the button carries a hash of the previewed fields.
+    if state.fields.get("create") != hash_series_fields(&state.fields) {
+        let preview = Some(build_preview(&organizer, &event, &hall, &state.fields, &series));
+        return organizer.page_context.render(&SeriesPage { preview, ..page(&state) });
+    }
+    let mut actions = Vec::new();
+    for (schedule, variant) in series.performances {
+        let (resolved, offer) = &series.variants[variant];
+        let offer = PerformanceOffer { schedule, ..offer.clone() };
+        let action =
+            Action::CreatePerformance { key: None, event: id, event_owner: None, hall: hall.hall.id, offer };
+        actions.push((action, resolved.extension()));
+    }
+    let (count, problem) = run_actions(&organizer.writer, posted.idempotency_key(), actions).await;
+    if problem.is_none() {
+        move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
+    }
+    // Resubmitting the unchanged form resumes where it stopped.
+    match state.record_result(problem.map_or(Ok(count), Err), performance_input::field_for_pointer)? {
+        Some(count) => Ok(redirect_to(&format!("/organizer/events/{id}?made={count}"))),
+        None => organizer.show_rejected_form(&state, &page(&state)),
+    }
+}
+
+/// Hashes the fields that define the series, regardless of their order and of empty inputs.
+fn hash_series_fields(fields: &FormValues) -> String {
+    let ignored =
+        ["csrf", "request", "create", "preview", "confirmed_warnings", INHERITED_TYPES, INHERITED_CODES];
+    let mut pairs: Vec<_> = fields.iter().map(|(name, value)| (name, value.trim())).collect();
+    pairs.retain(|(name, value)| !value.is_empty() && !ignored.contains(name));
+    pairs.sort_unstable();
+    blake3::hash(format!("{pairs:?}").as_bytes()).to_hex()[..16].to_owned()
+}
+
+/// Returns the schedule of each performance, and records errors at their fields.
+fn parse_schedules(
+    organizer: &OrganizerContext,
+    hall: &SelectedHall,
+    state: &mut FormState,
+) -> Vec<Schedule> {
+    let FormState { fields, faulty: errors, .. } = state;
+    let now_ms = organizer.localizer.now_ms();
+    let mut weekdays = fields.get_all("weekdays");
+    if weekdays.is_empty() {
+        weekdays.extend(WEEKDAYS.map(|(word, _day)| word.to_owned()));
+    }
+    let form = SeriesForm {
+        from: fields.get("from"),
+        until: fields.get("until"),
+        weekdays,
+        times: fields.get_list("times").join(", "),
+        except: fields.get_list("except").join(", "),
+    };
+    let mut offset_ms = |name: &str| {
+        let minutes = fields.parse_number::<u64>(name, errors).unwrap_or(0);
+        if minutes > START_OFFSET_MINUTES_MAX {
+            errors.add(name, format!("must be between 0 and {START_OFFSET_MINUTES_MAX} minutes"));
+        }
+        minutes.min(START_OFFSET_MINUTES_MAX) * MINUTE_MS
+    };
+    let (doors_ms, ends_ms) = (offset_ms("doors_before"), offset_ms("sale_ends_before"));
+    let mut faults = FieldFaults::default();
+    let starts = form.start_times(&hall.zone, now_ms, &mut faults).unwrap_or_default();
+    let from = fields.get_non_empty("on_sale_from");
+    let from = from.map(|text| datetime::parse_instant_ms(&text, &hall.zone)).transpose();
+    let from_ms = faults.ok_or_record("/on_sale_from", from).flatten().unwrap_or(now_ms);
+    let schedules: Vec<Schedule> = starts
+        .iter()
+        .map(|start| Schedule {
+            starts_at_ms: start.at_ms,
+            doors_at_ms: (doors_ms > 0).then(|| start.at_ms.saturating_sub(doors_ms)),
+            on_sale_from_ms: from_ms,
+            on_sale_until_ms: start.at_ms.saturating_sub(ends_ms),
+            occupancy: None,
+        })
+        .collect();
+    if schedules.first().is_some_and(|first| first.starts_at_ms > now_ms && first.on_sale_until_ms <= from_ms)
+    {
+        faults.add("/on_sale_from", "must be before the sale of the first performance ends");
+    }
+    errors.add_faults(faults, first_pointer_segment);
+    schedules
+}
+
+/// Gives each performance the terms for its start. Returns `None` after recording errors or unconfirmed warnings.
+fn resolve_series(
+    organizer: &OrganizerContext,
+    terms: &EnteredTerms,
+    schedules: Vec<Schedule>,
+    state: &mut FormState,
+) -> Option<Series> {
+    terms.to_offer(&terms.editor.resolved, &mut state.faulty)?;
+    let (localizer, app) = (&organizer.localizer, &organizer.page_context.app);
+    let (catalog, settings) = (app.replica.catalog_cache().read(), app.settings());
+    let (resolver, mut request) = (Resolver::new(&catalog, &settings.cluster.selling), terms.request.clone());
+    let (mut series, mut variants, mut warnings) = (Series::default(), BTreeMap::new(), Vec::new());
+    for schedule in schedules {
+        request.starts_at_ms = schedule.starts_at_ms;
+        // The start affects the terms only through the price list.
+        let variant = *variants.entry(resolver.price_list(&request)).or_insert(series.variants.len());
+        if variant == series.variants.len() {
+            let resolved = resolver.resolve(&request);
+            let Some(offer) = terms.to_offer(&resolved, &mut state.faulty) else {
+                let start = localizer.format_time(schedule.starts_at_ms, &request.zone).text;
+                state.faulty.add(
+                    "prices",
+                    localizer.with2(
+                        "form-series-fault",
+                        "start",
+                        &start,
+                        "list",
+                        &describe_list(localizer, &resolved),
+                    ),
+                );
+                return None;
+            };
+            warnings.extend(performance_input::new_warnings(
+                localizer,
+                &resolved.terms,
+                &terms.editor.inherited.terms,
+                schedule,
+            ));
+            if let Some(event) = request.event {
+                warnings.extend(lost_charge_warnings(&catalog, event, &resolved, localizer.texts()));
+            }
+            series.variants.push((resolved, offer));
+        }
+        series.performances.push((Schedule { occupancy: terms.schedule.occupancy, ..schedule }, variant));
+    }
+    warnings.sort_unstable();
+    warnings.dedup();
+    state.confirm_warnings(warnings).then_some(series)
+}
+
+fn build_preview(
+    organizer: &OrganizerContext,
+    event: &Event,
+    hall: &SelectedHall,
+    fields: &FormValues,
+    series: &Series,
+) -> SeriesPreview {
+    let (localizer, catalog) =
+        (&organizer.localizer, organizer.page_context.app.replica.catalog_cache().read());
+    let (mut months, mut taken) = (Vec::<MonthPreview>::new(), Vec::new());
+    for (schedule, variant) in &series.performances {
+        let at_ms = schedule.starts_at_ms;
+        let (mut date, name) =
+            (localizer.format_time(at_ms, &hall.zone).text, localizer.format_month(at_ms, &hall.zone));
+        if catalog.find_hall_conflict(&hall.hall, None, at_ms, at_ms + event.facts.length_ms()).is_some() {
+            taken.push(date.clone());
+        }
+        if let Some((_id, list)) = &series.variants[*variant].0.price_list {
+            date = format!("{date} · {list}");
+        }
+        match months.last_mut().filter(|month| month.name == name) {
+            Some(month) => month.dates.push(date),
+            None => months.push(MonthPreview { name, count: String::new(), dates: vec![date] }),
+        }
+    }
+    for month in &mut months {
+        month.count = localizer.count("org-dates-all", month.dates.len() as u64);
+    }
+    let prices = series.variants.iter().map(|(resolved, _offer)| {
+        format!("{} · {}", describe_buyer_prices(localizer, resolved), describe_list(localizer, resolved))
+    });
+    SeriesPreview {
+        count: localizer.count("org-series-count", series.performances.len() as u64),
+        create: hash_series_fields(fields),
+        prices: prices.collect(),
+        months,
+        taken,
+    }
+}
+
+fn build_page(
+    organizer: &OrganizerContext,
+    event: &Event,
+    terms: Option<&EnteredTerms>,
+    state: &FormState,
+) -> SeriesPage {
+    let localizer = &organizer.localizer;
+    let here = format!("/organizer/events/{}", event.id);
+    let form = terms.map(|terms| {
+        let weekdays =
+            WEEKDAYS.iter().map(|(word, day)| FieldOption::new(*word, localizer.format_weekday(*day)));
+        let mut fields = vec![
+            SelectedHall::dropdown_field(organizer),
+            Field::with_kind("date", "from", localizer.t("org-series-from")).required(),
+            Field::with_kind("date", "until", localizer.t("org-series-until")).required(),
+            Field {
+                options: weekdays.collect(),
+                hint: localizer.t("form-weekdays-hint"),
+                ..Field::with_kind("checks", "weekdays", localizer.t("org-weekdays"))
+            },
+            Field::with_kind("time", "times", localizer.t("org-series-times")).repeated().required(),
+        ];
+        fields.extend(terms.formats_field(localizer, event.facts.kind));
+        let mut prices = terms.price_group(organizer, &state.fields, false);
+        if let Some(list) = prices.fields.iter_mut().find(|field| field.name == "price_list") {
+            list.hint = localizer.t("form-series-list-hint");
+        }
+        let except = Field::with_kind("date", "except", localizer.t("org-series-except")).repeated();
+        let mut groups = vec![
+            FieldGroup::new(localizer.t("form-where-and-when"), fields)
+                .with_hint(time_zone_hint(localizer, &terms.request.zone)),
+            prices,
+            FieldGroup { is_folded: true, ..FieldGroup::new(localizer.t("org-series-except"), vec![except]) },
+            sale_group(localizer),
+        ];
+        groups.extend(terms.collapsed_groups(localizer));
+        let form = terms.form_view(localizer, format!("{here}/series"), groups, state);
+        form.with_submit_label(localizer.t("org-series-preview")).with_cancel_link(here.clone())
+    });
+    SeriesPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::dashboard(localizer), Breadcrumb::new(here, event.facts.title.clone())],
+        heading: localizer.t("org-series-new"),
+        lead: event.facts.title.clone(),
+        problem: state.problem_view(),
+        form,
+        preview: None,
+    }
+}
+
+fn sale_group(localizer: &Localizer) -> FieldGroup {
+    let fields = vec![
+        time_field("on_sale_from", localizer.t("org-on-sale-from"))
+            .with_hint(localizer.t("org-on-sale-from-hint")),
+        Field::number("sale_ends_before", localizer.t("org-sale-ends-before"))
+            .with_hint(localizer.t("org-minutes-before-hint")),
+        Field::number("doors_before", localizer.t("org-doors-before"))
+            .with_hint(localizer.t("org-minutes-before-hint")),
+    ];
+    FieldGroup::new(localizer.t("form-sale-and-doors"), fields).collapsed()
+}

@@ -1,0 +1,283 @@
+//! `/organizer/performances/{id}/reschedule`: changes the start, after showing the effect on ticket holders.
+
+use std::collections::BTreeSet;
+
+use askama::Template;
+use axum::http::Uri;
+use axum::response::Response;
+use marquee_cluster::replica::Failure;
+use marquee_cluster::reports::revenue::for_each_order;
+use marquee_formats::forms::TimesForm;
+use marquee_formats::forms::series::format_local_minute;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::command::CancellingParty;
+use marquee_ledger::commerce::PurchaseView;
+use marquee_ledger::order::OrderStatus;
+use marquee_ledger::rules::{self, Party};
+use marquee_ledger::{PerformanceId, TicketId};
+use marquee_services::catalog::strict_times;
+use marquee_services::catalog::terms::TermsRequest;
+use marquee_services::selling::PerformanceDetails;
+use marquee_state::catalog::command::Action;
+use marquee_state::catalog::entity::{Performance, Schedule};
+use marquee_state::catalog::validation::FieldFaults;
+use marquee_texts::FormattedTime;
+
+use super::calendar::describe_terms;
+use super::cancellation::is_still_scheduled;
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
+use crate::organizer::forms::form_state::FormState;
+use crate::organizer::view_models::Breadcrumb;
+use crate::web::error_pages::ProblemView;
+use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+
+#[derive(Template)]
+#[template(path = "organizer/rescheduling.html")]
+struct ReschedulingPage {
+    frame: PageLayout,
+    trail: Vec<Breadcrumb>,
+    lead: String,
+    problem: Option<ProblemView>,
+    form: FormView,
+    calendar: Option<String>,
+    preview: Option<ReschedulePreview>,
+}
+
+/// The effect of the rescheduling, shown before confirmation.
+struct ReschedulePreview {
+    before: FormattedTime,
+    after: FormattedTime,
+    doors: Option<FormattedTime>,
+    sale_until: FormattedTime,
+    orders: String,
+    tickets: String,
+    may_cancel: String,
+    at_most: String,
+    hall_is_taken: bool,
+    new_terms: Option<String>,
+    /// Hidden fields of the confirmation form.
+    schedule: Vec<(&'static str, String)>,
+}
+
+/// Totals of the orders affected by a rescheduling.
+#[derive(Default)]
+struct AffectedOrders {
+    orders: u64,
+    tickets: u64,
+    /// Number of orders whose buyers can then cancel for a refund.
+    may_cancel: u64,
+    /// Total refund if all of them cancel, in minor units of the orders' currency.
+    at_most: i64,
+}
+
+/// Shows the rescheduling form, or the review step if the query has `review`.
+pub(in crate::organizer) async fn show_reschedule_form(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    if !is_still_scheduled(&details) {
+        return Ok(redirect_to(&format!("/organizer/performances/{id}")));
+    }
+    let mut filled = FormState::from_fields(FormValues::from_query(&uri));
+    organizer.localizer.normalize_time_fields(&details.venue.facts.country, &mut filled.fields);
+    let mut shown = None;
+    if filled.fields.contains("review") {
+        if let Some(schedule) = parse_new_schedule(&organizer, &details, &mut filled) {
+            shown = Some(build_preview(&organizer, &details, &filled.fields, schedule).await?);
+        }
+    } else {
+        let start = format_local_minute(details.performance.schedule.starts_at_ms, &details.zone);
+        filled.fields.push("starts_at", start);
+    }
+    let mut page = build_page(&organizer, &details, &filled);
+    page.preview = shown;
+    if filled.faulty.is_empty() {
+        organizer.page_context.render(&page)
+    } else {
+        organizer.show_rejected_form(&filled, &page)
+    }
+}
+
+/// Applies the reviewed start time.
+pub(in crate::organizer) async fn reschedule_performance(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+    posted: PostedForm<FormValues>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let details = organizer.load_performance(id)?;
+    let mut filled = FormState::from_submission(&posted);
+    organizer.localizer.normalize_time_fields(&details.venue.facts.country, &mut filled.fields);
+    let version = filled.version();
+    let schedule = parse_new_schedule(&organizer, &details, &mut filled);
+    let action = schedule.map(|schedule| Action::Reschedule { performance: id, version, schedule });
+    match organizer.submit_action(&posted, &mut filled, action, first_pointer_segment).await? {
+        Some(_written) => Ok(redirect_to(&match calendar_url(&filled.fields) {
+            Some(calendar) => format!("{calendar}&done=move"),
+            None => format!("/organizer/performances/{id}?done=rescheduled"),
+        })),
+        None => organizer.show_rejected_form(&filled, &build_page(&organizer, &details, &filled)),
+    }
+}
+
+/// Returns the planner's week to return to, if the move began there.
+fn calendar_url(fields: &FormValues) -> Option<String> {
+    fields.get_non_empty("calendar").filter(|url| {
+        url.starts_with("/organizer/calendar?") && url.bytes().all(|byte| byte.is_ascii_graphic())
+    })
+}
+
+/// Describes the terms at a new start, if another price list applies then.
+fn describe_new_terms(
+    organizer: &OrganizerContext,
+    performance: &Performance,
+    starts_at_ms: u64,
+) -> Option<String> {
+    let request = TermsRequest::for_performance(
+        &organizer.page_context.app.replica.catalog_cache().read(),
+        performance,
+    )?;
+    let before = organizer.writer.resolve_terms(&request);
+    let after = organizer.writer.resolve_terms(&request.at(starts_at_ms));
+    (after.price_list != before.price_list).then(|| describe_terms(&organizer.localizer, &after))
+}
+
+fn parse_new_schedule(
+    organizer: &OrganizerContext,
+    details: &PerformanceDetails,
+    filled: &mut FormState,
+) -> Option<Schedule> {
+    let FormState { fields, faulty, .. } = filled;
+    let before = details.performance.schedule;
+    let form = TimesForm {
+        starts_at: fields.get("starts_at"),
+        doors_at: fields.get_non_empty("doors_at"),
+        on_sale_from: None,
+        on_sale_until: fields.get_non_empty("on_sale_until"),
+    };
+    let mut faults = FieldFaults::default();
+    let schedule = form.reschedule(before, &details.zone, &mut faults);
+    if let Some(schedule) = schedule {
+        strict_times::check(&schedule, None, organizer.localizer.now_ms(), &mut faults);
+    }
+    faulty.add_faults(faults, first_pointer_segment);
+    schedule.filter(|_schedule| faulty.is_empty())
+}
+
+async fn build_preview(
+    organizer: &OrganizerContext,
+    details: &PerformanceDetails,
+    fields: &FormValues,
+    schedule: Schedule,
+) -> Result<ReschedulePreview, Problem> {
+    let localizer = &organizer.localizer;
+    let performance = &details.performance;
+    let (app, id) = (organizer.page_context.app.clone(), performance.id);
+    let read = move || -> Result<AffectedOrders, Failure> {
+        let mut affected = AffectedOrders::default();
+        let snapshot = app.replica.snapshot()?;
+        let ledger = snapshot.ledger()?;
+        let used: BTreeSet<TicketId> =
+            ledger.attendances(id)?.into_iter().map(|(ticket, _scans)| ticket).collect();
+        let (level, mut result) = (app.replica.feature_level(), Ok(()));
+        for_each_order(&ledger, id, |order| {
+            match PurchaseView::new(order, level, || ledger.purchase_state(order.id)) {
+                Ok(purchase) => affected.add_order(&purchase, &used),
+                Err(error) => result = Err(error),
+            }
+        })?;
+        result?;
+        Ok(affected)
+    };
+    let affected = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
+    let at = |at_ms: u64| localizer.format_time(at_ms, &details.zone);
+    let (from_ms, lasts_ms) = (schedule.starts_at_ms, details.event.facts.length_ms());
+    let hall_is_taken = {
+        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        catalog.find_hall_conflict(&details.hall, Some(performance.id), from_ms, from_ms + lasts_ms).is_some()
+    };
+    Ok(ReschedulePreview {
+        before: at(performance.schedule.starts_at_ms),
+        after: at(schedule.starts_at_ms),
+        doors: schedule.doors_at_ms.map(at),
+        sale_until: at(schedule.on_sale_until_ms),
+        orders: localizer.format_number(affected.orders),
+        tickets: localizer.format_number(affected.tickets),
+        may_cancel: localizer.format_number(affected.may_cancel),
+        at_most: localizer.format_money(affected.at_most, performance.sale.currency),
+        hall_is_taken,
+        new_terms: describe_new_terms(organizer, performance, from_ms),
+        schedule: vec![
+            ("starts_at", fields.get("starts_at")),
+            ("doors_at", fields.get("doors_at")),
+            ("on_sale_until", fields.get("on_sale_until")),
+            ("version", performance.stamp.version.to_string()),
+        ],
+    })
+}
+
+impl AffectedOrders {
+    /// Counts an order. After a rescheduling, the tickets that a buyer may cancel are refunded in full for a
+    /// limited time.
+    fn add_order(&mut self, purchase: &PurchaseView<'_>, used: &BTreeSet<TicketId>) {
+        let order = purchase.order();
+        if order.status != OrderStatus::Booked {
+            return;
+        }
+        let mut tickets = order.valid_ticket_indices();
+        self.orders += 1;
+        self.tickets += tickets.len() as u64;
+        tickets.retain(|index| {
+            // An order has at most 200 tickets, so the index fits in a `u8`.
+            let is_used = used.contains(&order.id.ticket(*index as u8));
+            order.permits(rules::Action::Cancel, Party::Buyer, *index, is_used).is_ok()
+        });
+        // The seller's quote is the full refund, and does not depend on the time.
+        let back = purchase.cancellation_refund(&tickets, CancellingParty::Seller, 0);
+        if back > 0 {
+            self.may_cancel += 1;
+            self.at_most += back;
+        }
+    }
+}
+
+fn build_page(
+    organizer: &OrganizerContext,
+    details: &PerformanceDetails,
+    filled: &FormState,
+) -> ReschedulingPage {
+    let localizer = &organizer.localizer;
+    let performance = &details.performance;
+    let event = &details.event;
+    let here = format!("/organizer/performances/{}", performance.id);
+    let when = localizer.format_time(performance.schedule.starts_at_ms, &details.zone);
+    let at = |name: &str, label: String| Field::with_kind("datetime-local", name, label).with_max_chars(40);
+    let times = vec![
+        at("starts_at", localizer.t("org-starts-at")).required(),
+        at("doors_at", localizer.t("org-doors-at")).with_hint(localizer.t("org-moves-along")),
+        at("on_sale_until", localizer.t("org-on-sale-until")).with_hint(localizer.t("org-moves-along")),
+    ];
+    let zone = &details.venue.facts.time_zone;
+    let group = FieldGroup::new(localizer.t("org-when"), times).with_hint(localizer.with(
+        "org-when-hint",
+        "zone",
+        zone,
+    ));
+    let form = FormView::new(localizer, format!("{here}/reschedule"), vec![group], filled);
+    ReschedulingPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        trail: Breadcrumb::performance_trail(localizer, details, &when),
+        lead: format!("{}, {}", event.facts.title, when.text),
+        problem: filled.problem_view(),
+        form: form
+            .with_submit_label(localizer.t("org-reschedule-see"))
+            .with_cancel_link(calendar_url(&filled.fields).unwrap_or(here)),
+        calendar: calendar_url(&filled.fields),
+        preview: None,
+    }
+}

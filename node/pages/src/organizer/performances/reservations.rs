@@ -1,0 +1,39 @@
+//! The list of reservations on a performance's page.
+
+use marquee_http::Problem;
+use marquee_services::office::read_ledger;
+use marquee_services::office::reservations::CallReason;
+use marquee_services::selling::PerformanceDetails;
+
+use crate::organizer::access::OrganizerContext;
+
+pub(in crate::organizer) struct ReservationRow {
+    pub(in crate::organizer) name: String,
+    pub(in crate::organizer) phone: String,
+    pub(in crate::organizer) tickets: String,
+    /// The reason to call the customer; empty if there is none.
+    pub(in crate::organizer) call: String,
+}
+
+/// Returns the performance's open reservations, oldest first.
+pub(in crate::organizer) fn reservation_rows(
+    organizer: &OrganizerContext,
+    showing: &PerformanceDetails,
+) -> Result<Vec<ReservationRow>, Problem> {
+    let open = read_ledger(&organizer.page_context.app.replica, |ledger| {
+        ledger.reservations(showing.performance.id)
+    })?;
+    let rows = open.into_iter().map(|(id, reservation, hold)| ReservationRow {
+        name: reservation.name,
+        phone: reservation.phone,
+        tickets: organizer.localizer.format_number(hold.places.len() as u64),
+        call: CallReason::for_reservation(showing, id).map_or_else(String::new, |reason| {
+            organizer.localizer.t(match reason {
+                CallReason::Cancelled => "till-call-cancelled",
+                CallReason::Rescheduled => "till-call-rescheduled",
+                CallReason::Relocated => "till-call-relocated",
+            })
+        }),
+    });
+    Ok(rows.collect())
+}

@@ -1,0 +1,189 @@
+//! Reads the orders of an export in batches, with their payments, admissions and campaigns.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use marquee_cluster::queries::campaigns::OrderCampaignsQuery;
+use marquee_cluster::queries::order_list::OrderListCursor;
+use marquee_cluster::queries::orders::{FirstEntriesQuery, OrderPaymentsQuery, UsedTicketsQuery};
+use marquee_cluster::replica::{Failure, Replica};
+use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
+use marquee_http::{App, Problem, kinds};
+use marquee_ledger::campaigns::Campaign;
+use marquee_ledger::commerce::{Payment, Purchase, Seller, Tender, owed_refunds};
+use marquee_ledger::money::PostingAccount;
+use marquee_ledger::{EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
+use marquee_services::office::office_level;
+use marquee_services::selling::remote_records::RemoteRecords;
+use marquee_services::selling::reports::order_list::SellerOrders;
+use marquee_state::partition::Partition;
+
+use super::spreadsheet::ROW_BATCH_SIZE;
+
+const PAGE_SIZE: usize = 128;
+
+/// A list of orders, and the position in it.
+pub(in crate::organizer) enum OrderSource {
+    Performance(PerformanceId, Option<OrderCursor>),
+    Event(EventId, Option<OrderCursor>),
+    Seller(Box<SellerOrders>, Option<OrderListCursor>),
+}
+
+pub(in crate::organizer) struct ExportedOrder {
+    pub(in crate::organizer) order: Order,
+    /// The tickets that were used for entry, each with the time of its first entry from feature level 11 on. They are
+    /// unknown during a rolling upgrade to feature level 9.
+    pub(in crate::organizer) used: Option<Vec<(TicketId, Option<u64>)>>,
+    pub(in crate::organizer) payments: Vec<Payment>,
+    /// The unpaid refunds for the order, whichever payment they draw on.
+    pub(in crate::organizer) refunds_owed: i64,
+    /// The cash rounding of balances that a till settled after the sale.
+    pub(in crate::organizer) settled_rounding: i64,
+    pub(in crate::organizer) campaign: Option<Campaign>,
+}
+
+pub(in crate::organizer) struct OrderReader {
+    source: OrderSource,
+    has_next_page: bool,
+    pending: VecDeque<Order>,
+}
+
+impl OrderReader {
+    pub(in crate::organizer) const fn new(source: OrderSource) -> Self {
+        Self { source, has_next_page: true, pending: VecDeque::new() }
+    }
+
+    /// Returns orders with up to about [`ROW_BATCH_SIZE`] tickets, or `None` at the end. A batch may be empty.
+    pub(in crate::organizer) async fn next_batch(
+        &mut self,
+        app: &App,
+    ) -> Result<Option<Vec<ExportedOrder>>, Problem> {
+        if self.pending.is_empty() {
+            if !self.has_next_page {
+                return Ok(None);
+            }
+            self.read_page(app).await?;
+        }
+        let (mut batch, mut tickets) = (Vec::new(), 0);
+        while tickets < ROW_BATCH_SIZE
+            && let Some(order) = self.pending.pop_front()
+        {
+            tickets += order.tickets.len();
+            let refunds_owed = -order.balance(PostingAccount::Owed);
+            batch.push(ExportedOrder {
+                order,
+                used: None,
+                payments: Vec::new(),
+                refunds_owed,
+                settled_rounding: 0,
+                campaign: None,
+            });
+        }
+        let mut result = add_details(&app.replica, &mut batch).await;
+        if matches!(result, Err(Failure::Moved { .. })) {
+            // The venues of one query are no longer in the same group.
+            result = add_details(&app.replica, &mut batch).await;
+        }
+        result?;
+        add_purchase_amounts(app, &mut batch).await?;
+        Ok(Some(batch))
+    }
+
+    async fn read_page(&mut self, app: &App) -> Result<(), Problem> {
+        let (selling, all) = (&app.selling, Keywords::default());
+        let (orders, has_next_page) = match &mut self.source {
+            OrderSource::Performance(id, cursor) => {
+                let page = selling.orders_of_performance(*id, *cursor, all, PAGE_SIZE).await?;
+                *cursor = page.next;
+                (page.orders, cursor.is_some())
+            }
+            OrderSource::Event(id, cursor) => {
+                let page = selling.orders_of_event(*id, *cursor, all, PAGE_SIZE).await?;
+                *cursor = page.next;
+                (page.orders, cursor.is_some())
+            }
+            OrderSource::Seller(orders, cursor) => {
+                let page = orders.page(cursor.take(), PAGE_SIZE).await;
+                if !page.gaps.is_empty() {
+                    return Err(Problem::new(kinds::RESULT_INCOMPLETE));
+                }
+                *cursor = page.next;
+                (page.orders, cursor.is_some())
+            }
+        };
+        (self.pending, self.has_next_page) = (orders.into(), has_next_page);
+        Ok(())
+    }
+}
+
+/// Counts each unpaid refund for the order that granted it, instead of the one that has the payment, and reads the rounding
+/// of settlements. Only the purchase has those amounts.
+async fn add_purchase_amounts(app: &App, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
+    let has_later_cash = |exported: &ExportedOrder| {
+        exported.order.choice.method != "cash"
+            && exported.payments.iter().any(|payment| payment.tender == Tender::Cash)
+    };
+    let mut sharing: Vec<&mut ExportedOrder> = batch
+        .iter_mut()
+        .filter(|exported| exported.order.may_share_refunds() || has_later_cash(exported))
+        .collect();
+    let ids: Vec<OrderId> = sharing.iter().map(|exported| exported.order.id).collect();
+    let records = RemoteRecords::fetch(&app.replica, &ids).await?;
+    for exported in &mut sharing {
+        let view = records.purchase_view(&app.selling, &exported.order)?;
+        exported.settled_rounding = view.account().map_or(0, |account| account.cash_rounding);
+        if exported.order.may_share_refunds() {
+            let refunds = owed_refunds(view.orders());
+            let own = refunds.iter().filter(|refund| refund.order == exported.order.id);
+            exported.refunds_owed = own.map(|refund| refund.amount).sum();
+        }
+    }
+    Ok(())
+}
+
+/// Sends three queries to each group, however many of its venues the orders are from.
+async fn add_details(replica: &Replica, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
+    let (context, here) = (replica.context(), replica.id());
+    let mut groups = BTreeMap::<_, Vec<usize>>::new();
+    for (index, exported) in batch.iter().enumerate() {
+        let group = context.owning_group(Partition::Venue(exported.order.id.partition()), here);
+        groups.entry(group).or_default().push(index);
+    }
+    for indices in groups.into_values() {
+        let ids: Vec<OrderId> = indices.iter().map(|index| batch[*index].order.id).collect();
+        let venue = ids[0].partition();
+        let level = office_level(replica, OfficeId::for_venue(venue));
+        let payments: Option<Vec<Payment>> = if level >= levels::TRANSACTIONS {
+            let query = OrderPaymentsQuery::new(ids.clone());
+            Some(context.query_extended(here, Partition::Venue(venue), query).await?)
+        } else {
+            None
+        };
+        let mut campaigns = BTreeMap::<OrderId, Campaign>::new();
+        if level >= levels::CAMPAIGNS {
+            let query = OrderCampaignsQuery(ids.clone());
+            campaigns.extend(context.query_extended(here, Partition::Venue(venue), query).await?);
+        }
+        let used: Option<Vec<(TicketId, Option<u64>)>> = if level >= levels::ORGANIZATIONS {
+            Some(context.query_venue(here, venue, &FirstEntriesQuery(ids)).await?)
+        } else if level >= levels::AFTER_SALES {
+            let tickets = context.query_venue(here, venue, &UsedTicketsQuery(ids)).await?;
+            Some(tickets.into_iter().map(|ticket| (ticket, None)).collect())
+        } else {
+            None
+        };
+        for index in indices {
+            let exported = &mut batch[index];
+            let id = exported.order.id;
+            exported.campaign = campaigns.remove(&id);
+            exported.used =
+                used.as_ref().map(|all| all.iter().copied().filter(|entry| entry.0.order() == id).collect());
+            exported.payments = match &payments {
+                Some(all) => all.iter().copied().filter(|payment| payment.order == id).collect(),
+                None => {
+                    Purchase::from_orders(Seller::default(), std::slice::from_ref(&exported.order)).payments
+                }
+            };
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,31 @@
+//! `/organizer/logo`: the organization's logo. The page's script calls the API.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_services::catalog::images::UPLOAD_BYTES_MAX;
+use marquee_services::organizations::record_or_implicit;
+use marquee_services::selling::branding::Logo;
+
+use crate::organizer::access::OrganizerContext;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+#[derive(Template)]
+#[template(path = "organizer/logo.html")]
+struct LogoPage {
+    frame: PageLayout,
+    logo_api: String,
+    logo: Option<Logo>,
+    bytes_max: usize,
+}
+
+pub(in crate::organizer) async fn show_logo(page_context: PageContext) -> Result<Response, Problem> {
+    let OrganizerContext { page_context, grant, .. } = OrganizerContext::authorize(page_context)?;
+    let record = record_or_implicit(&page_context.app.replica.catalog_cache().read(), grant.organization);
+    page_context.render(&LogoPage {
+        frame: page_context.layout(NavItem::Organize),
+        logo_api: format!("/v1/organizations/{}/logo", record.id),
+        logo: record.profile.logo.as_ref().map(Logo::new),
+        bytes_max: UPLOAD_BYTES_MAX,
+    })
+}

@@ -1,0 +1,97 @@
+//! The seat map editor, and the page that takes a performance's seats off sale.
+//!
+//! The page contains only the toolbar and an empty canvas. Its scripts (`assets/editor/`) load the hall
+//! through the API and save it with the version they loaded, so concurrent edits are never silently
+//! overwritten.
+
+use askama::Template;
+use axum::response::Response;
+use marquee_http::Problem;
+use marquee_http::extract::Id;
+use marquee_ledger::{HallId, PerformanceId, VenueId};
+use marquee_state::catalog::VenueKind;
+use marquee_texts::FormattedTime;
+
+use crate::organizer::access::OrganizerContext;
+use crate::web::visit::{NavItem, PageContext, PageLayout};
+
+#[derive(Template)]
+#[template(path = "organizer/hall.html")]
+struct HallEditorPage {
+    frame: PageLayout,
+    /// Empty for a new hall.
+    hall_id: String,
+    venue_id: String,
+    venue: String,
+    name: String,
+    stage_shape: &'static str,
+}
+
+#[derive(Template)]
+#[template(path = "organizer/kills.html")]
+struct SeatKillsPage {
+    frame: PageLayout,
+    performance_id: String,
+    title: String,
+    when: FormattedTime,
+    hall: String,
+}
+
+const fn default_stage_shape(kind: VenueKind) -> &'static str {
+    if matches!(kind, VenueKind::Cinema) { "screen" } else { "stage" }
+}
+
+/// Shows the editor for a new hall in a venue.
+pub(in crate::organizer) async fn show_new_hall(
+    page_context: PageContext,
+    Id(id): Id<VenueId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let venue = organizer.load_venue(id)?;
+    organizer.page_context.render(&HallEditorPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        hall_id: String::new(),
+        venue_id: id.to_string(),
+        venue: venue.facts.name.clone(),
+        name: String::new(),
+        stage_shape: default_stage_shape(venue.facts.kind),
+    })
+}
+
+/// Shows the editor for an existing hall.
+pub(in crate::organizer) async fn show_hall_editor(
+    page_context: PageContext,
+    Id(id): Id<HallId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let hall = organizer.page_context.app.replica.catalog_cache().read().hall(id).cloned();
+    let hall = hall.ok_or_else(|| Problem::not_found("hall"))?;
+    // A hall belongs to the owner of its venue.
+    let venue = organizer.load_venue(hall.venue)?;
+    organizer.page_context.render(&HallEditorPage {
+        frame: organizer.page_context.layout(NavItem::Organize),
+        hall_id: id.to_string(),
+        venue_id: hall.venue.to_string(),
+        venue: venue.facts.name.clone(),
+        name: hall.name.clone(),
+        stage_shape: default_stage_shape(venue.facts.kind),
+    })
+}
+
+/// Shows the page for taking a performance's seats off sale and releasing them.
+pub(in crate::organizer) async fn show_seat_kills(
+    page_context: PageContext,
+    Id(id): Id<PerformanceId>,
+) -> Result<Response, Problem> {
+    let organizer = OrganizerContext::authorize(page_context)?;
+    let showing = organizer.load_performance(id)?;
+    let frame = organizer.page_context.layout(NavItem::Organize);
+    let now_ms = organizer.page_context.app.now_ms();
+    organizer.page_context.render(&SeatKillsPage {
+        performance_id: id.to_string(),
+        title: showing.event.facts.title.clone(),
+        when: frame.texts().format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
+        hall: showing.hall.name.clone(),
+        frame,
+    })
+}
