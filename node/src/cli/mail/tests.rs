@@ -7,7 +7,7 @@ use marquee_mail::MailCatcher;
 
 use super::*;
 
-#[path = "../../../tests/node/mock_dns.rs"]
+#[path = "../../../tests/node/fixtures/mock_dns.rs"]
 mod mock_dns;
 
 /// Starts a mock DNS server on loopback with these records.

@@ -18,9 +18,9 @@ use redb::{ReadTransaction, ReadableDatabase};
 use serde_json::Value;
 
 use super::{Recording, RecoveredNode, assert_json_contains, replay_log, sign_in};
-use crate::pages::body_text;
-use crate::test_cluster::with_timeout;
-use crate::test_node::{TestResponse, build_request, send};
+use crate::fixtures::test_cluster::with_timeout;
+use crate::fixtures::test_node::{TestResponse, build_request, send};
+use crate::web::pages::body_text;
 
 /// Returns all purchases, oldest first.
 fn audited_purchases(state: &ReadTransaction) -> Vec<PurchaseState> {

@@ -35,9 +35,9 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 
-use crate::cluster::CERTIFICATE_LIFETIME;
-use crate::test_cluster::{wait_for_port, with_timeout};
-use crate::test_node::{build_request, send, with_json_body as with_json};
+use crate::cluster::administration::CERTIFICATE_LIFETIME;
+use crate::fixtures::test_cluster::{wait_for_port, with_timeout};
+use crate::fixtures::test_node::{build_request, send, with_json_body as with_json};
 
 /// Password of the accounts in the recordings.
 const PASSWORD: &str = "correct horse battery";

@@ -10,9 +10,9 @@ use marquee_state::directory::PENDING_ERASURES_RECORD;
 use serde_json::{Value, json};
 
 use super::emails::enable_email;
-use crate::test_node::{build_request, send};
-use crate::transactional_email::wait_for_email;
-use crate::venue_takeover::BoxOfficeCluster;
+use crate::cluster::venue_takeover::BoxOfficeCluster;
+use crate::fixtures::test_node::{build_request, send};
+use crate::messaging::transactional_email::wait_for_email;
 
 async fn create_confirmed_account(app: &App, email: &str) -> AccountId {
     let new = NewAccount {

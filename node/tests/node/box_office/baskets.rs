@@ -6,8 +6,8 @@ use marquee_ledger::cards::CardCode;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, set_up_box_office, till_path};
-use crate::card_sales::{gift_card, offer, pdf_text};
-use crate::pages::body_text;
+use crate::gift_cards::sales::{gift_card, offer, pdf_text};
+use crate::web::pages::body_text;
 
 pub(super) async fn printout(clerk: &OfficeClient, office: OfficeId, receipt: u64) -> String {
     pdf_text(

@@ -7,10 +7,10 @@ use marquee_services::selling::codes::TicketClaims;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::accounts::apply_ledger_command;
-use crate::pages;
-use crate::test_node::{self, build_request};
-use crate::three_nodes::ThreeNodeCluster;
+use crate::accounts::sessions::apply_ledger_command;
+use crate::fixtures::test_node::{self, build_request};
+use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::web::pages;
 
 #[tokio::test]
 async fn a_reseller_sells_its_share_and_gives_back_the_rest() {

@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
-use crate::checkout_page::assert_shows;
-use crate::email_verification::confirm_email;
+use crate::accounts::email_verification::confirm_email;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::messaging::transactional_email::start_with_mail;
 use crate::organizer::organizer_browser;
-use crate::pages::body_text;
-use crate::sales_fixture::SalesFixture;
-use crate::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
-use crate::transactional_email::start_with_mail;
+use crate::selling::checkout_page::assert_shows;
+use crate::selling::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
+use crate::web::pages::body_text;
 
 /// Sells one seat for cash, with further fields of the sale. Returns the booking's id.
 async fn sell(show: &SalesFixture, clerk: &OfficeClient, fields: Value) -> String {

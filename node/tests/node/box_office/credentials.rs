@@ -10,12 +10,12 @@ use serde_json::{Value, json};
 
 use super::branches::operator_client;
 use super::{OfficeClient, expect_str, set_up_box_office};
+use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
+use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
 use crate::organizer::{organizer_browser, signed_in_browser};
-use crate::pages::{Browser, body_text};
-use crate::payouts::call_gateway;
-use crate::sales_fixture::{ORGANIZER, PASSWORD, STRANGER, SalesFixture};
-use crate::three_nodes::ThreeNodeCluster;
-use crate::transactional_email::{start_with_mail, wait_for_email};
+use crate::payments::payouts::call_gateway;
+use crate::web::pages::{Browser, body_text};
 
 pub(crate) async fn join(app: &App, owner: AccountId, account: AccountId, role: MemberRole) {
     let (organization, hash) = (OrganizationId::from_owner(owner), [7; 32]);

@@ -15,7 +15,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::test_cluster::with_timeout;
+use crate::fixtures::test_cluster::with_timeout;
 
 /// Output of the mock printer. While it is `None`, the printer closes every connection. Its drawer never
 /// opens.

@@ -17,8 +17,8 @@ use serde_json::json;
 use super::branches::operator_client;
 use super::credentials::join;
 use super::{best_seats_sale, till_path};
-use crate::transactional_email::wait_for_email;
-use crate::venue_takeover::BoxOfficeCluster;
+use crate::cluster::venue_takeover::BoxOfficeCluster;
+use crate::messaging::transactional_email::wait_for_email;
 
 /// Restarts the full nodes with an SMTP server, and the box office with neither that nor a gateway.
 pub(super) async fn enable_email(cluster: &mut BoxOfficeCluster) -> MailCatcher {

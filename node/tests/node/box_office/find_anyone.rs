@@ -8,13 +8,13 @@ use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
-use crate::checkout_page::{add_performance, assert_shows};
-use crate::customer_support::staff_browser;
-use crate::gift_cards;
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::gift_cards::spending;
+use crate::messaging::customer_support::staff_browser;
 use crate::organizer::{organizer_browser, signed_in_browser};
-use crate::pages::body_text;
-use crate::sales_fixture::{STRANGER, SalesFixture};
-use crate::season_pages::{IMPORTING, Season};
+use crate::selling::checkout_page::{add_performance, assert_shows};
+use crate::selling::season_pages::{IMPORTING, Season};
+use crate::web::pages::body_text;
 
 async fn find(show: &SalesFixture, clerk: &OfficeClient, words: &str) -> Value {
     clerk
@@ -144,10 +144,10 @@ async fn an_imported_subscriber_is_found_before_the_first_order() {
 #[tokio::test]
 async fn the_search_box_opens_a_card_and_keeps_its_code_out_of_urls() {
     let show = SalesFixture::with_fast_hashing().await;
-    let card = gift_cards::issue(&show, 1_000).await;
+    let card = spending::issue(&show, 1_000).await;
     let generated = expect_str(&card["code"]);
     let imported = "6006491234567890";
-    gift_cards::import(&show, "", &format!("Code,Balance\n{imported},45\n")).await;
+    spending::import(&show, "", &format!("Code,Balance\n{imported},45\n")).await;
     let search = "/organizer/search";
     let mut staff = organizer_browser(&show.house);
     let page = staff.get(search).await;

@@ -7,9 +7,9 @@ use marquee_ledger::OrganizationId;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::fixtures::sales_fixture::ORGANIZER;
 use crate::organizer::organizer_browser;
-use crate::pages::body_text;
-use crate::sales_fixture::ORGANIZER;
+use crate::web::pages::body_text;
 
 #[tokio::test]
 async fn a_till_invoice_waits_for_the_profile_and_can_be_reissued() {

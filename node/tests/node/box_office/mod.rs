@@ -3,7 +3,6 @@
 mod account_deletion;
 mod baskets;
 mod branches;
-mod card_controls;
 mod contacts;
 pub(crate) mod credentials;
 mod devices;
@@ -11,6 +10,7 @@ mod doors;
 mod emails;
 mod exchanges;
 mod find_anyone;
+mod gift_card_controls;
 mod invoices;
 mod offline;
 mod old_barcodes;
@@ -33,9 +33,9 @@ use marquee_ledger::{OfficeId, PerformanceId};
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, SalesFixture};
-use crate::test_cluster::with_timeout;
-use crate::test_node::{self, TestResponse, build_request};
+use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, PASSWORD, SalesFixture};
+use crate::fixtures::test_cluster::with_timeout;
+use crate::fixtures::test_node::{self, TestResponse, build_request};
 
 /// An API client with a bearer token for one node.
 #[derive(Clone)]

@@ -17,7 +17,7 @@ use super::baskets::{printed_code, printout};
 use super::branches::operator_client;
 use super::credentials::{join, new_clerk};
 use super::{OfficeClient, best_seats_sale, expect_str, till_path};
-use crate::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
+use crate::fixtures::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
 
 /// Stops all nodes, overwrites or deletes the box office's feed, and starts only the box office.
 async fn restart_offline(trio: &mut ThreeNodeCluster, feed_content: Option<&str>) {

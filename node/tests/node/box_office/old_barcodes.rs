@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 
 use super::branches::operator_client;
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::fixtures::test_node::{self, build_request};
+use crate::fixtures::three_nodes::ThreeNodeCluster;
 use crate::organizer::organizer_browser;
-use crate::pages::body_text;
-use crate::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::test_node::{self, build_request};
-use crate::three_nodes::ThreeNodeCluster;
+use crate::web::pages::body_text;
 
 const BARCODES: [&str; 4] = ["004711000001", "7-4K2PQ", "tkt_Old", "https://example.org/t?id=ü"];
 

@@ -5,11 +5,11 @@ use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
 use crate::organizer::{expect_redirect, organizer_browser, poll_page, signed_in_browser};
-use crate::pages::{body_text, field_value};
-use crate::payments::{change_at_gateway, run_reconciliation};
-use crate::sales_fixture::{STRANGER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
+use crate::web::pages::{body_text, field_value};
 
 /// Asserts that the page contains these texts in this order.
 #[track_caller]

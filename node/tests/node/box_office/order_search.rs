@@ -15,9 +15,9 @@ use marquee_state::sales_index::{KeyRange, View};
 use serde_json::{Value, json};
 
 use super::{OfficeClient, expect_str, set_up_box_office, till_path};
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::organizer::organizer_browser;
-use crate::pages::body_text;
-use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::web::pages::body_text;
 
 const NAMES: [&str; 8] = [
     "Jörg Müller",

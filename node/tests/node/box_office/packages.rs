@@ -6,7 +6,7 @@ use marquee_services::office::old_barcodes::barcode_digest;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, expect_str, set_up_box_office};
-use crate::sales_fixture::SalesFixture;
+use crate::fixtures::sales_fixture::SalesFixture;
 
 /// Schedules two performances in `year`, and returns them with the definition of their series.
 pub(super) async fn season(

@@ -10,11 +10,11 @@ use serde_json::{Value, json};
 
 use super::packages::{season, subscribe};
 use super::{OfficeClient, expect_str, set_up_box_office, till_path};
-use crate::checkout_page::assert_shows;
-use crate::customer_support::staff_browser;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::messaging::customer_support::staff_browser;
 use crate::organizer::organizer_browser;
-use crate::pages::body_text;
-use crate::sales_fixture::SalesFixture;
+use crate::selling::checkout_page::assert_shows;
+use crate::web::pages::body_text;
 
 /// Two season tickets of Ada, each for two dates. The older one has its first date canceled and its second one exchanged.
 struct Subscriptions {

@@ -6,9 +6,9 @@ use marquee_state::catalog::program_day;
 use serde_json::{Value, json};
 
 use super::{best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::order_lines::set_rules_with_fee;
 use crate::organizer::organizer_browser;
-use crate::pages::body_text;
+use crate::selling::order_lines::set_rules_with_fee;
+use crate::web::pages::body_text;
 
 #[tokio::test]
 async fn distributor_report_has_the_valid_tickets_of_seven_program_days() {

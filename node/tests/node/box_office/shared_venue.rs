@@ -10,11 +10,11 @@ use serde_json::{Value, json};
 
 use super::branches::operator_client;
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
-use crate::organizations::call_ok;
+use crate::accounts::organizations::call_ok;
+use crate::cluster::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::organizer::signed_in_browser;
-use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
-use crate::unpaid_seat_limits::SellingFixture;
-use crate::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
+use crate::selling::unpaid_seat_limits::SellingFixture;
 
 pub(super) struct Share {
     pub(super) guest: OfficeClient,

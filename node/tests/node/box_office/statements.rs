@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 
 use super::shared_venue::share_venue;
 use super::{OfficeClient, best_seats_sale, expect_str, set_up_box_office, till_path};
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::fixtures::test_cluster::with_timeout;
 use crate::organizer::{organizer_browser, signed_in_browser};
-use crate::pages::body_text;
-use crate::payouts::call_gateway;
-use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
-use crate::test_cluster::with_timeout;
+use crate::payments::payouts::call_gateway;
+use crate::web::pages::body_text;
 
 const ENTRIES: &str = "accounting/statement-entries";
 const REVERSALS: &str = "accounting/statement-reversals";

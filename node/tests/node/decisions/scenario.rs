@@ -21,12 +21,12 @@ use tempfile::TempDir;
 
 use super::request::{Outcome, send_line};
 use super::{Section, read_file, read_sections, split_word};
-use crate::cluster::create_and_sign_in;
-use crate::pages::{body_text, field_value};
-use crate::sales_fixture::SalesFixture;
-use crate::test_node::TestNode;
-use crate::transactional_email::start_with_mail_in;
-use crate::webhooks::MockEndpoint;
+use crate::cluster::administration::create_and_sign_in;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::test_node::TestNode;
+use crate::messaging::transactional_email::start_with_mail_in;
+use crate::messaging::webhooks::MockEndpoint;
+use crate::web::pages::{body_text, field_value};
 
 pub(super) struct Scenario {
     fixture: SalesFixture,

@@ -8,10 +8,10 @@ use marquee_node::http::routes;
 use serde_json::{Value, json};
 
 use super::{create_as_organizer, import_with_update, movie_body, performance_body, send_as_organizer};
+use crate::catalog::search::{result_titles, search_page, wait_for_index};
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::organizer::{expect_redirect, organizer_browser, signed_in_browser};
-use crate::pages::body_text;
-use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
-use crate::search::{result_titles, search_page, wait_for_index};
+use crate::web::pages::body_text;
 
 /// Tries every GET route as another organizer and returns those that reveal the event.
 async fn routes_revealing_event(show: &SalesFixture, event: &str, date: &str) -> BTreeSet<&'static str> {

@@ -12,8 +12,8 @@ use marquee_node::import::builder::ImportContext;
 use marquee_node::import::{Plan, Report, SourceFile};
 use serde_json::{Value, json};
 
-use crate::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
 
 /// Sends a request as the organizer.
 async fn send_as_organizer(show: &SalesFixture, method: &str, path: &str, body: Value) -> TestResponse {

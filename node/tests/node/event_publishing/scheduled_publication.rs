@@ -10,9 +10,9 @@ use marquee_node::follower_notifications::notify_followers;
 use marquee_node::http::App;
 use marquee_services::catalog::publishing::publish_due;
 
-use crate::notifications::{ReplicaFixture, create_in_catalog, parse_time_ms};
-use crate::sales_fixture::{ORGANIZER, event_facts};
-use crate::three_nodes::ThreeNodeCluster;
+use crate::fixtures::sales_fixture::{ORGANIZER, event_facts};
+use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::messaging::notifications::{ReplicaFixture, create_in_catalog, parse_time_ms};
 
 fn create_draft_action() -> Action {
     Action::create_events(vec![(None, event_facts())], true)

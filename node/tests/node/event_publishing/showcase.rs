@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::{create_as_organizer, import_with_update, movie_body, performance_body, send_as_organizer};
-use crate::pages::body_text;
-use crate::sales_fixture::SalesFixture;
-use crate::search::{search_page, wait_for_index};
+use crate::catalog::search::{search_page, wait_for_index};
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::web::pages::body_text;
 
 #[tokio::test]
 async fn an_organizer_promotes_three_events_at_a_time() {

@@ -19,8 +19,8 @@ use serde_json::json;
 use tokio::net::TcpListener;
 
 use super::{generate_gif, start_node};
-use crate::pages::body_text;
-use crate::test_node::TestNode;
+use crate::fixtures::test_node::TestNode;
+use crate::web::pages::body_text;
 
 /// Starts the test server. Returns its URL and a counter of its connections.
 async fn start_image_server() -> (String, Arc<AtomicUsize>) {

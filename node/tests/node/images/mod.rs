@@ -17,8 +17,8 @@ use marquee_node::http::App;
 use marquee_node::node::{backup_source, store_options};
 use serde_json::{Value, json};
 
-use crate::cluster::{CERTIFICATE_LIFETIME, create_and_sign_in};
-use crate::test_node::{self, TestNode, TestResponse, build_request, send};
+use crate::cluster::administration::{CERTIFICATE_LIFETIME, create_and_sign_in};
+use crate::fixtures::test_node::{self, TestNode, TestResponse, build_request, send};
 
 /// An API client signed in as an organizer.
 struct OrganizerClient {

@@ -12,8 +12,8 @@ use marquee_node::levels;
 use serde_json::json;
 
 use super::{OrganizerClient, generate_gif, image_directory, thumbnail_path, write_backup};
-use crate::sales_fixture::venue_facts;
-use crate::test_cluster::TestCluster;
+use crate::fixtures::sales_fixture::venue_facts;
+use crate::fixtures::test_cluster::TestCluster;
 
 fn client_for_node(town: &TestCluster, node: u64) -> OrganizerClient {
     OrganizerClient { address: town.address(node), token: town.operator_token().to_owned() }

@@ -8,9 +8,9 @@ use marquee_ledger::card_products::CARD_VALUE_MAX;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
-use crate::sales_fixture::{PASSWORD, SalesFixture};
-use crate::test_node::TestResponse;
-use crate::webhooks::{self, ENDPOINTS_PATH, MockEndpoint};
+use crate::fixtures::sales_fixture::{PASSWORD, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
+use crate::messaging::webhooks::{self, ENDPOINTS_PATH, MockEndpoint};
 
 /// Concessions per price category, chosen so that the maximum number of prices can be reached.
 const CONCESSION_COUNT: usize = 20;
@@ -65,8 +65,9 @@ impl ApiFixture {
         let performance = make("/v1/performances", performance).await;
         let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
         let hold = show.hold(&[1]).await;
-        let card_product = crate::card_sales::offer(&show, &gift_card_product()).await;
-        let later = crate::checkout_page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
+        let card_product = crate::gift_cards::sales::offer(&show, &gift_card_product()).await;
+        let later =
+            crate::selling::checkout_page::add_performance(&show, &json!({"concessions": ["adult"]})).await;
         let seats = show.seat_map().await;
         let (webhook_node, webhook_bearer) = webhooks::start_node().await;
         let receiver = MockEndpoint::start(Vec::new()).await;

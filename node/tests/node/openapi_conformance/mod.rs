@@ -14,7 +14,7 @@ use fixtures::ApiFixture;
 use http_body_util::Full;
 use serde_json::{Value, json};
 
-use crate::test_node::{TestResponse, build_request};
+use crate::fixtures::test_node::{TestResponse, build_request};
 
 /// Problem codes that mean the request itself is invalid.
 const INVALID_INPUT_CODES: [&str; 8] = [

@@ -4,9 +4,9 @@ use marquee_node::accounts::Role;
 use serde_json::json;
 
 use super::{organizer_browser, signed_in_browser};
-use crate::cluster::create_and_sign_in;
-use crate::pages::{Browser, assert_page, body_text};
-use crate::sales_fixture::{STRANGER, SalesFixture};
+use crate::cluster::administration::create_and_sign_in;
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::web::pages::{Browser, assert_page, body_text};
 
 #[tokio::test]
 async fn organizers_can_access_only_their_own_pages() {

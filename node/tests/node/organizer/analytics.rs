@@ -10,13 +10,13 @@ use marquee_node::catalog::{self, Action, Actor, CreatedEntity};
 use serde_json::{Value, json};
 
 use super::{element_text, organizer_browser};
-use crate::pages::{Browser, assert_page, body_text};
-use crate::sales_fixture::{
+use crate::fixtures::sales_fixture::{
     BUYER, HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, default_offer, default_seat_map,
     event_facts, venue_facts,
 };
-use crate::test_node::build_request;
-use crate::three_nodes::ThreeNodeCluster;
+use crate::fixtures::test_node::build_request;
+use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::web::pages::{Browser, assert_page, body_text};
 
 const TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
 

@@ -4,9 +4,9 @@ use marquee_node::accounts::Role;
 use serde_json::json;
 
 use super::{element_text, invalid_fields, organizer_browser};
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
+use crate::web::pages::{Browser, body_text};
 
 /// Submits a page's hidden fields together with `entered`.
 async fn submit(

@@ -17,10 +17,10 @@ use marquee_state::catalog::entity::Performance;
 use serde_json::json;
 
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser, signed_in_browser};
-use crate::checkout_page::add_performance;
-use crate::pages::{body_text, field_value};
-use crate::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, STRANGER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
+use crate::selling::checkout_page::add_performance;
+use crate::web::pages::{body_text, field_value};
 
 const WEEK: &str = "/organizer/calendar?from=2099-02-26";
 const SATURDAY: &str = "2099-02-28";

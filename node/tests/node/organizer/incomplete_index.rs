@@ -14,14 +14,14 @@ use marquee_state::accounts::EmailAddress;
 use serde_json::json;
 
 use super::organizer_browser;
-use crate::accounts::apply_ledger_command;
-use crate::email_verification::confirm_email;
-use crate::order_imports::{order_of, upload};
-use crate::pages::body_text;
-use crate::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
-use crate::status::wait_for_status;
-use crate::test_cluster::with_timeout;
-use crate::transactional_email::start_with_mail;
+use crate::accounts::email_verification::confirm_email;
+use crate::accounts::sessions::apply_ledger_command;
+use crate::cluster::status::wait_for_status;
+use crate::fixtures::sales_fixture::{ORGANIZER, PASSWORD, SalesFixture};
+use crate::fixtures::test_cluster::with_timeout;
+use crate::messaging::transactional_email::start_with_mail;
+use crate::selling::order_imports::{order_of, upload};
+use crate::web::pages::body_text;
 
 /// Opens a performance of an event that the catalog lacks. Its sales totals cannot be indexed without a seller, so the
 /// venue's index stays incomplete until the performance is withdrawn.

@@ -15,12 +15,12 @@ use serde_json::{Value, json};
 
 use super::sales_rules::submit;
 use super::{element_text, expect_redirect, organizer_browser, override_fields};
-use crate::images::generate_gif;
-use crate::pages::{Browser, body_text, field_value};
-use crate::sales_fixture::{
+use crate::fixtures::sales_fixture::{
     ORGANIZER, SalesFixture, create_in_catalog, event_facts, seat_map_with_rows, venue_facts,
 };
-use crate::test_node::{TestResponse, build_request};
+use crate::fixtures::test_node::{TestResponse, build_request};
+use crate::images::generate_gif;
+use crate::web::pages::{Browser, body_text, field_value};
 
 /// The fixture's two halls, and an event without performances.
 struct Theater {

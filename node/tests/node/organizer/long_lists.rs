@@ -13,9 +13,9 @@ use marquee_node::catalog::service::CatalogWriter;
 use tokio::net::TcpStream;
 
 use super::organizer_browser;
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, default_offer};
-use crate::test_node::{TestNode, TestResponse, build_request};
+use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture, default_offer};
+use crate::fixtures::test_node::{TestNode, TestResponse, build_request};
+use crate::web::pages::{Browser, body_text};
 
 const PERFORMANCE_COUNT: u64 = 13_000;
 

@@ -24,9 +24,9 @@ use std::time::{Duration, Instant};
 use marquee_ledger::AccountId;
 use marquee_node::accounts::{Role, Roles, SessionId};
 
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::ORGANIZER;
-use crate::test_node::{TestNode, TestResponse};
+use crate::fixtures::sales_fixture::ORGANIZER;
+use crate::fixtures::test_node::{TestNode, TestResponse};
+use crate::web::pages::{Browser, body_text};
 
 /// Returns a browser signed in to `account` with the given roles.
 pub(crate) fn signed_in_browser<'h>(house: &'h TestNode, account: AccountId, roles: &[Role]) -> Browser<'h> {

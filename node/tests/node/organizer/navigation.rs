@@ -5,10 +5,10 @@ use marquee_node::accounts::Role;
 use marquee_state::organizations::{MemberRole, Membership};
 
 use super::{organizer_browser, poll_page, signed_in_browser};
-use crate::access_matrix::add_member;
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::accounts::access_matrix::add_member;
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
+use crate::web::pages::{Browser, body_text};
 
 fn count(page: &TestResponse, test_id: &str) -> usize {
     body_text(page).matches(&format!("data-testid=\"{test_id}\"")).count()

@@ -4,9 +4,9 @@ use marquee_node::accounts::Role;
 use serde_json::json;
 
 use super::{organizer_browser, signed_in_browser};
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{STRANGER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
+use crate::web::pages::{Browser, body_text};
 
 #[tokio::test]
 async fn orders_are_paginated_and_search_covers_all_pages() {

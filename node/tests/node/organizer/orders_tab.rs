@@ -10,12 +10,12 @@ use marquee_state::organizations::{MemberRole, Membership};
 use serde_json::{Value, json};
 
 use super::{organizer_browser, signed_in_browser};
-use crate::access_matrix::add_member;
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{
+use crate::accounts::access_matrix::add_member;
+use crate::fixtures::sales_fixture::{
     HoldTerms, ORGANIZER, STRANGER, SalesFixture, create_in_catalog, default_offer, event_facts,
     seat_map_with_rows, venue_facts,
 };
+use crate::web::pages::{Browser, body_text};
 
 /// These zones are 25 hours apart, so they never have the same date.
 const EAST: &str = "Pacific/Kiritimati";

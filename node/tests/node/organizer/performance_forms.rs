@@ -3,8 +3,8 @@
 use serde_json::json;
 
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
-use crate::pages::{assert_page, body_text, field_value};
-use crate::sales_fixture::SalesFixture;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::web::pages::{assert_page, body_text, field_value};
 
 /// Returns the fields of a performance form for the fixture's hall, with the given start time.
 fn performance_fields(starts_at: &str) -> Vec<(&str, &str)> {

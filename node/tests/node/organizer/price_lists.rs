@@ -8,9 +8,9 @@ use marquee_state::organizations::{ExtendedCommand, ExtendedEdit};
 
 use super::sales_rules::{between, submit};
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser};
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
+use crate::web::pages::{Browser, body_text};
 
 const LISTS: &str = "/organizer/price-lists";
 const UPDATES: &str = "/organizer/price-lists/updates";

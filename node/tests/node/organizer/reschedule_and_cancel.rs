@@ -1,8 +1,8 @@
 //! Rescheduling and cancelling performances, with a preview of the affected orders.
 
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser, poll_page};
-use crate::pages::{Browser, assert_page, body_text, field_value};
-use crate::sales_fixture::SalesFixture;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::web::pages::{Browser, assert_page, body_text, field_value};
 
 #[tokio::test]
 async fn affected_orders_are_previewed_before_rescheduling_or_cancelling() {

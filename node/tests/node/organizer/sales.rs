@@ -6,10 +6,10 @@ use http_body_util::Full;
 use serde_json::json;
 
 use super::{element_text, expect_redirect, organizer_browser, override_fields, poll_page};
-use crate::pages::{Browser, assert_page, body_text};
-use crate::sales_fixture::SalesFixture;
-use crate::test_node::{build_request, send};
-use crate::three_nodes::ThreeNodeCluster;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::test_node::{build_request, send};
+use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::web::pages::{Browser, assert_page, body_text};
 
 #[tokio::test]
 async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {

@@ -4,9 +4,9 @@ use marquee_ledger::PerformanceId;
 use marquee_ledger::pricing::Percent;
 
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::SalesFixture;
-use crate::test_node::TestResponse;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::test_node::TestResponse;
+use crate::web::pages::{Browser, body_text};
 
 /// Submits the form that posts to `path` as a browser would, with the `entered` values replacing those on the page.
 pub(super) async fn submit(

@@ -6,9 +6,9 @@ use serde_json::json;
 
 use super::sales_rules::submit;
 use super::{expect_redirect, invalid_fields, override_fields, signed_in_browser};
-use crate::pages::body_text;
-use crate::sales_fixture::{STRANGER, SalesFixture};
-use crate::test_node::TestResponse;
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
+use crate::web::pages::body_text;
 
 const PATH: &str = "/organizer/events/new-standing";
 const NIGHT: [(&str, &str); 3] =

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::{expect_redirect, invalid_fields, organizer_browser, override_fields};
-use crate::pages::{assert_page, body_text, field_value};
-use crate::sales_fixture::SalesFixture;
-use crate::test_node::TestNode;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::test_node::TestNode;
+use crate::web::pages::{assert_page, body_text, field_value};
 
 const VENUE_FIELDS: [(&str, &str); 9] = [
     ("name", "Paramount"),

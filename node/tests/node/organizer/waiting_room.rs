@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::{element_text, expect_redirect, organizer_browser};
-use crate::pages::{Browser, assert_page, body_text, field_value};
-use crate::sales_fixture::SalesFixture;
-use crate::workers::fetch_metrics;
+use crate::cluster::workers::fetch_metrics;
+use crate::fixtures::sales_fixture::SalesFixture;
+use crate::web::pages::{Browser, assert_page, body_text, field_value};
 
 #[tokio::test]
 async fn a_room_is_scheduled_paused_and_removed() {

@@ -13,9 +13,9 @@ use super::sales::{best_seats, old_barcode};
 use super::table::Payment;
 use super::theater::{Email, PLAYS, Theater};
 use crate::box_office::{expect_str, till_path};
+use crate::messaging::transactional_email::first_link;
 use crate::organizer::poll_page;
-use crate::pages::body_text;
-use crate::transactional_email::first_link;
+use crate::web::pages::body_text;
 
 /// The correction covers the whole purchase, says so first, and ends the old link and codes.
 pub(super) async fn correct_buyer(

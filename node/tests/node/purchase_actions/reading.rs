@@ -3,8 +3,8 @@
 use data_encoding::BASE64;
 use marquee_print::qr_code::QrMatrix;
 
-use crate::pages::{Browser, body_text};
-use crate::test_node::TestResponse;
+use crate::fixtures::test_node::TestResponse;
+use crate::web::pages::{Browser, body_text};
 
 /// The text with which the product refused an action.
 pub(super) struct Refusal(pub(super) String);

@@ -12,10 +12,10 @@ use super::purchase::{Item, Money, Person, Purchase};
 use super::table::{Kind, Payment};
 use super::theater::{CARD_TITLE, PACKAGE_PRICE, PLAYS, Performance, Theater};
 use crate::box_office::{expect_str, till_path};
-use crate::pages::body_text;
-use crate::sales_fixture::ORGANIZER;
-use crate::test_node::build_request;
-use crate::transactional_email::first_link;
+use crate::fixtures::sales_fixture::ORGANIZER;
+use crate::fixtures::test_node::build_request;
+use crate::messaging::transactional_email::first_link;
+use crate::web::pages::body_text;
 
 /// The number of tickets for each performance.
 const SEATS: i64 = 2;

@@ -9,7 +9,7 @@ use super::reading::{Refusal, accepted, assert_has, open, page_text, texts};
 use super::table::Payment;
 use super::theater::Theater;
 use crate::box_office::expect_str;
-use crate::pages::body_text;
+use crate::web::pages::body_text;
 
 /// All dates get the new seats and their own codes with one e-mail, and the renewal follows.
 pub(super) async fn move_seats(

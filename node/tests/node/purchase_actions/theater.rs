@@ -12,13 +12,13 @@ use marquee_node::catalog::{Action, CreatedEntity};
 use serde_json::json;
 
 use crate::box_office::{OfficeClient, open_till};
-use crate::card_sales::{gift_card, offer};
-use crate::checkout_page::add_performance;
+use crate::fixtures::sales_fixture::{SalesFixture, create_in_catalog, event_facts, seat_map_with_rows};
+use crate::gift_cards::sales::{gift_card, offer};
+use crate::messaging::transactional_email::start_with_mail;
 use crate::organizer::organizer_browser;
-use crate::pages::Browser;
-use crate::sales_fixture::{SalesFixture, create_in_catalog, event_facts, seat_map_with_rows};
-use crate::season_pages::wait_until;
-use crate::transactional_email::start_with_mail;
+use crate::selling::checkout_page::add_performance;
+use crate::selling::season_pages::wait_until;
+use crate::web::pages::Browser;
 
 /// An event with the prices of one seat, in cents. All amounts differ, so that a wrong one cannot pass for the right one.
 pub(super) struct Play {

@@ -9,14 +9,14 @@ use serde_json::{Value, json};
 
 use super::providers::{MockProviders, run_shell};
 use super::{WalletFixture, expect_str};
+use crate::accounts::organizations::call_ok;
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::fixtures::test_node::{TestResponse, build_request};
 use crate::images::generate_gif;
-use crate::organizations::call_ok;
+use crate::messaging::transactional_email::{start_with_mail_settings, wait_for_email};
 use crate::organizer::organizer_browser;
-use crate::pages::{Browser, body_text};
-use crate::payouts::call_gateway;
-use crate::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::test_node::{TestResponse, build_request};
-use crate::transactional_email::{start_with_mail_settings, wait_for_email};
+use crate::payments::payouts::call_gateway;
+use crate::web::pages::{Browser, body_text};
 
 const BRAND: &str = "Bühne \"Süd\", <Zoë>";
 const COMPANY: &str = "O'Neill & Söhne GmbH";

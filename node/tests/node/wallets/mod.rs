@@ -16,13 +16,13 @@ use marquee_state::wallets::{Command, DEVICES_MAX, Registration, Wallets};
 use providers::{MockProviders, PASS_TYPE, UNREGISTERED_TOKEN, run_shell};
 use serde_json::{Value, json};
 
-use crate::holder_notifications::postpone_performance;
-use crate::order_imports::{order_of, upload};
-use crate::pages::{Browser, body_text};
-use crate::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
-use crate::test_cluster::with_timeout;
-use crate::test_node::{self, TestResponse, build_request, send};
-use crate::three_nodes::ThreeNodeCluster;
+use crate::fixtures::sales_fixture::{HoldTerms, ORGANIZER, SalesFixture};
+use crate::fixtures::test_cluster::with_timeout;
+use crate::fixtures::test_node::{self, TestResponse, build_request, send};
+use crate::fixtures::three_nodes::ThreeNodeCluster;
+use crate::messaging::holder_notifications::postpone_performance;
+use crate::selling::order_imports::{order_of, upload};
+use crate::web::pages::{Browser, body_text};
 
 fn expect_str(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("{value} is not a string"))

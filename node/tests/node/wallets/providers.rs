@@ -23,8 +23,8 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
-use crate::test_cluster::with_timeout;
-use crate::test_node::TestResponse;
+use crate::fixtures::test_cluster::with_timeout;
+use crate::fixtures::test_node::TestResponse;
 
 pub(super) const PASS_TYPE: &str = "pass.example.tickets";
 /// A push token that the mock reports as unregistered.

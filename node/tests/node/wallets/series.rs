@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::providers::MockProviders;
 use super::{MockPhone, WalletFixture, expect_str, pass_barcode};
-use crate::pages::Browser;
-use crate::purchase_page::{Subscription, open_link};
+use crate::after_sales::purchase_page::{Subscription, open_link};
+use crate::web::pages::Browser;
 
 fn title(pass: &Value) -> &str {
     expect_str(&pass["eventTicket"]["primaryFields"][0]["value"])

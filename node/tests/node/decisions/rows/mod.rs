@@ -23,9 +23,9 @@ use tokio::process::Command;
 
 use super::read_sections;
 use super::scenario::Scenario;
-use crate::host_fixture::give_host;
-use crate::sales_fixture::ORGANIZER;
-use crate::test_node::wait_until_ready;
+use crate::fixtures::host_fixture::give_host;
+use crate::fixtures::sales_fixture::ORGANIZER;
+use crate::fixtures::test_node::wait_until_ready;
 use crate::wallets::providers::MockProviders;
 
 const TABLE: &str = "rows.txt";

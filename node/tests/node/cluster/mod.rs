@@ -1,0 +1,24 @@
+//! Clusters: membership, settings, moves, repair and status.
+
+pub(crate) mod administration;
+mod clocks;
+mod cluster_settings;
+mod confined_box_office;
+mod confined_responses;
+mod edge_nodes;
+mod extended_commands;
+mod interrupted_moves;
+mod key_rotation;
+mod live_settings;
+mod multi_node;
+mod peer_names;
+mod rebalance;
+mod self_repair;
+mod shard_moves;
+pub(crate) mod slow_commits;
+pub(crate) mod status;
+mod venue_move_levels;
+mod venue_moves;
+pub(crate) mod venue_takeover;
+mod without_replicas;
+pub(crate) mod workers;

@@ -1,0 +1,150 @@
+//! A venue does not move to a group whose feature level is too low to read its data.
+
+use std::sync::{Arc, Weak};
+
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use marquee_ledger::{AccountId, HallId};
+use marquee_node::catalog::entity::EventDetails;
+use marquee_node::catalog::{Action, Actor, Command};
+use marquee_node::cluster::context::NodeContext;
+use marquee_node::cluster::leader_client::{LocalHandler, RpcResponse};
+use marquee_node::cluster::rpc::{Reply, RpcRequest};
+use marquee_node::cluster::{migration, rpc_handlers};
+use marquee_node::directory::{self, DIRECTORY_GROUP, NodeDescription, Outcome};
+use marquee_node::levels;
+use marquee_node::replica::{Clock, Failure, Replica, ReplicaOptions};
+use marquee_replication::{GroupId, GroupNetwork, GroupOptions, Level, NodeId, Store, StoreOptions};
+use marquee_state::catalog::SeatMap;
+use marquee_state::catalog::best_seats::BestSeatsRule;
+
+use crate::fixtures::sales_fixture;
+use crate::fixtures::test_cluster::with_timeout;
+
+const NEW_GROUP: GroupId = GroupId(2);
+
+/// Executes RPC requests on the local replicas of a single node.
+struct LocalRpcHandler(Weak<NodeContext>);
+
+impl LocalHandler for LocalRpcHandler {
+    fn is_home(&self, group: GroupId) -> bool {
+        self.0.upgrade().and_then(|context| context.replica(group)).is_some_and(|replica| replica.is_leader())
+    }
+
+    fn run(&self, group: GroupId, request: RpcRequest) -> BoxFuture<'_, RpcResponse> {
+        let replica = self.0.upgrade().and_then(|context| context.replica(group));
+        async move {
+            match request {
+                RpcRequest::Command(command) => {
+                    rpc_handlers::handle_command(replica.as_ref(), command).await.into()
+                }
+                RpcRequest::Query(query) => rpc_handlers::handle_query(replica.as_ref(), query).await.into(),
+                RpcRequest::WhoIsHome => rpc_handlers::not_leader_reply(replica.as_ref()).into(),
+                RpcRequest::Drill { venue } => {
+                    rpc_handlers::handle_drill(replica.as_ref(), venue).await.into()
+                }
+                RpcRequest::Reconcile { right } => {
+                    rpc_handlers::handle_reconcile(replica.as_ref(), right).into()
+                }
+                RpcRequest::Http(_) | RpcRequest::WatchSeats { .. } | RpcRequest::Gateway { .. } => {
+                    Reply::Nothing.into()
+                }
+            }
+        }
+        .boxed()
+    }
+}
+
+async fn create_group(store: &Store, group: GroupId, clock: &Clock, context: &Arc<NodeContext>) -> Replica {
+    let options = ReplicaOptions {
+        group: GroupOptions::new(group, NodeId(1), Arc::clone(clock)),
+        network: GroupNetwork::standalone(),
+        founds: true,
+        ledger: marquee_ledger::Options::default(),
+        level_max: levels::LATEST,
+        clock: Arc::clone(clock),
+        context: Arc::clone(context),
+    };
+    Replica::open(store, options, Vec::new()).await.unwrap()
+}
+
+/// Waits for a condition that background tasks bring about.
+async fn wait_until(what: &str, mut is_so: impl FnMut() -> bool) {
+    let wait = async {
+        while !is_so() {
+            tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+        }
+    };
+    with_timeout(what, wait).await;
+}
+
+fn node_facts(name: &str) -> NodeDescription {
+    NodeDescription {
+        name: name.to_owned(),
+        region: name.to_owned(),
+        zone: "a".to_owned(),
+        location: None,
+        http: format!("http://{name}.test"),
+        quic: "127.0.0.1:7400".parse().unwrap(),
+    }
+}
+
+#[tokio::test]
+async fn move_waits_until_the_target_group_reaches_the_feature_level() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::open(StoreOptions::new(folder.path())).unwrap();
+    let clock: Clock = Arc::new(|| 1_800_000_000_000);
+    let context = NodeContext::standalone(Arc::clone(&clock));
+    context.home_client.set_local_handler(Arc::new(LocalRpcHandler(Arc::downgrade(&context))));
+    let old = create_group(&store, DIRECTORY_GROUP, &clock, &context).await;
+    let new = create_group(&store, NEW_GROUP, &clock, &context).await;
+    let direct = async |command| old.submit_directory(None, command).await.unwrap().unwrap();
+    direct(directory::Command::Found(node_facts("east"))).await;
+    let token = [7; 32];
+    direct(directory::Command::IssueToken { hash: token, expires_ms: u64::MAX }).await;
+    direct(directory::Command::Join { token, facts: node_facts("west"), group: Default::default() }).await;
+    let by = Actor { account: AccountId(1), operator: true };
+    let movie = EventDetails { subtitle_languages: vec!["de".to_owned()], ..sales_fixture::event_facts() };
+    let action = Action::CreateEvents { events: vec![(None, movie)] };
+    let command = Command { by, action };
+    let too_early = old.submit_catalog(None, command.clone()).await;
+    assert!(matches!(too_early, Err(Failure::TooNew { .. })), "earlier versions could not read this command");
+    let kept_of = |best| {
+        let mut map = SeatMap { best: Some(best), ..sales_fixture::default_seat_map() };
+        marquee_services::catalog::downgrade_seat_map(&old, 1, &mut map);
+        Action::PutSeatMap { hall: HallId(1), version: None, seat_map: Box::new(map) }.level()
+    };
+    assert_eq!(
+        kept_of(BestSeatsRule::BeforeScreen(1, 1)),
+        Level::FIRST,
+        "cinema maps can still be saved at the first level"
+    );
+    assert_eq!(kept_of(BestSeatsRule::Around(1, 1)), levels::FOCAL_POINTS);
+    old.raise_feature_level(old.initial_limits()).await.unwrap();
+    assert_eq!(kept_of(BestSeatsRule::BeforeScreen(1, 1)), levels::FOCAL_POINTS);
+    old.submit_catalog(None, command).await.unwrap().unwrap();
+
+    let placed = direct(directory::Command::PlaceVenue { group: DIRECTORY_GROUP }).await;
+    let Outcome::Placed(venue) = placed else { panic!("{placed:?}") };
+    let action = Action::CreateVenue {
+        number: Some(venue),
+        key: None,
+        facts: sales_fixture::venue_facts("Move Theater"),
+    };
+    old.submit_catalog(None, Command { by, action }).await.unwrap().unwrap();
+
+    let mover = tokio::spawn(migration::run_move_worker(old.clone()));
+    direct(directory::Command::BeginMove { venue, to: NEW_GROUP }).await;
+    let halted = || context.moves.progress(venue).and_then(|progress| progress.halted);
+    wait_until("the move to halt", || halted().is_some()).await;
+    assert!(halted().is_some_and(|why| why.contains("level 0")), "{:?}", halted());
+    assert!(
+        old.sells_venue(venue).unwrap() && !new.sells_venue(venue).unwrap(),
+        "the source group keeps selling"
+    );
+
+    new.raise_feature_level(old.initial_limits()).await.unwrap();
+    wait_until("the venue to move", || context.views.current().group_of_venue(venue) == NEW_GROUP).await;
+    assert!(new.sells_venue(venue).unwrap() && !old.sells_venue(venue).unwrap());
+    mover.abort();
+}
