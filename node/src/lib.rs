@@ -25,6 +25,7 @@ pub mod control;
 mod diagnostics;
 pub mod dns;
 pub mod forecast_worker;
+mod generated_files;
 mod go_live;
 pub mod groups;
 mod health_monitor;

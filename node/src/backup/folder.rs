@@ -16,6 +16,7 @@ use zeroize::Zeroizing;
 
 use super::encryption::{DecryptError, DecryptingReader, EncryptingWriter};
 use super::{BackupCoverage, BackupPreamble, BackupRecord, BackupSummary, GroupAudits};
+use crate::generated_files::write_new;
 
 const STATE_FILE: &str = "state.sealed";
 const MANIFEST_FILE: &str = "backup.json";
@@ -114,14 +115,9 @@ impl KeyFile {
             return Ok((Self::read(path)?, false));
         }
         let secret = Zeroizing::new(marquee_state::keys::random_bytes::<32>());
-        let mut file = OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&path)
-            .map_err(io_error_at(&path))?;
-        let text = Zeroizing::new(HEXLOWER.encode(&*secret));
-        writeln!(file, "{}", *text).and_then(|()| file.sync_all()).map_err(io_error_at(&path))?;
+        let mut text = Zeroizing::new(HEXLOWER.encode(&*secret));
+        text.push('\n');
+        write_new(&path, text.as_bytes(), 0o600, None).map_err(io_error_at(&path))?;
         Ok((Self { path, secret }, true))
     }
 }

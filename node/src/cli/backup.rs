@@ -26,6 +26,7 @@ use crate::backup::{
     RestoreSummary, RestoredPositions, StaleCopy, WithDecisions, read_manifest,
 };
 use crate::control;
+use crate::generated_files::NodeUser;
 use crate::node::{Node, backup_source, store_options};
 
 /// Timeout and polling interval when waiting for a node to open its groups.
@@ -66,6 +67,12 @@ pub(super) fn back_up(
         return Err(failed);
     }
     let (description, found) = writer.finish(&key)?;
+    if let Some(user) = NodeUser::of(&data_dir) {
+        // That user's scheduled backups need the key. In any other directory, the files stay out of its reach.
+        for path in [folder, key.path.as_path()].into_iter().filter(|path| user.owns_parent_of(path)) {
+            user.take_over(path)?;
+        }
+    }
     if json {
         output::json(&BackupOutput {
             folder: folder.display().to_string(),

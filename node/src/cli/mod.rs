@@ -47,7 +47,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, CommandFactory, Parser, Subcommand};
+use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 use marquee_cluster::settings::{SettingsError, SettingsFile};
 use marquee_config::{ExtendedSettings, ListenAddress, NotAListenAddress, Settings, SettingsSource};
@@ -55,6 +55,8 @@ use marquee_formats::file_format::ImportFormat;
 use marquee_formats::import::Encoding;
 use marquee_outbound::trust;
 use marquee_state::secret_files::SecretFiles;
+
+use crate::generated_files::Handover;
 
 /// A ticketing platform in one binary.
 ///
@@ -568,8 +570,10 @@ fn format_error_chain(error: &dyn std::error::Error) -> String {
 /// Runs the command in `arguments`. The first argument is the executable's name.
 #[must_use]
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let arguments = match Arguments::try_parse_from(arguments) {
-        Ok(arguments) => arguments,
+    let matches = Arguments::command().try_get_matches_from(arguments);
+    let parsed = matches.and_then(|matches| Ok((Arguments::from_arg_matches(&matches)?, matches)));
+    let (arguments, matches) = match parsed {
+        Ok(parsed) => parsed,
         Err(error) => {
             // This includes `--help` and `--version`; clap picks the right stream and exit code.
             _ = error.print();
@@ -580,12 +584,40 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
         output::error(&format!("--ca-file: {error}"));
         return ExitCode::from(2);
     }
-    match execute(arguments.command) {
+    match execute_for_node_user(arguments.command, &matches) {
         Ok(status) => status,
         Err(failed) => {
             output::error(&failed.words);
             ExitCode::from(failed.status)
         }
+    }
+}
+
+/// Executes a command. If root runs it on another user's node, that user gets the files that it leaves in the data
+/// directory, even after a failure.
+fn execute_for_node_user(command: Command, matches: &ArgMatches) -> Result<ExitCode, CliError> {
+    let may_write_as_root = rustix::process::geteuid().is_root() && !matches!(command, Command::Doctor(_));
+    let data_dir = may_write_as_root.then(|| find_data_dir(matches)).flatten();
+    let handover = data_dir.as_deref().and_then(Handover::begin);
+    let result = execute(command);
+    if let Some(Err(error)) = handover.map(Handover::finish) {
+        output::notice(&format!(
+            "warning: cannot give the new files in the data directory to its owner: {error}; run `marquee doctor`"
+        ));
+    }
+    result
+}
+
+/// Returns the data directory that a command's `--config` or `--data` names.
+fn find_data_dir(matches: &ArgMatches) -> Option<PathBuf> {
+    if let Some((_name, subcommand)) = matches.subcommand() {
+        return find_data_dir(subcommand);
+    }
+    let path = |id: &str| matches.try_get_one::<PathBuf>(id).ok().flatten();
+    // A pipe can be read only once.
+    match path("config").filter(|file| file.is_file()) {
+        Some(file) => Some(Settings::load_extended(file).ok()?.0.storage.data_dir),
+        None => path("data").cloned(),
     }
 }
 

@@ -46,7 +46,6 @@ pub(super) fn run(command: &StorageCommand) -> Result<ExitCode, CliError> {
 
 fn compact(config: &Path) -> Result<ExitCode, CliError> {
     let settings = load_node_settings(config)?;
-    require_owner(&settings.storage.data_dir)?;
     for compacted in compact_store(&store_options(&settings)?)? {
         let [before, after] = [compacted.bytes_before, compacted.bytes_after].map(indicatif::HumanBytes);
         output::line(&format!("{}: {before} before, {after} after", compacted.file));
@@ -57,13 +56,12 @@ fn compact(config: &Path) -> Result<ExitCode, CliError> {
 fn encrypt(config: &Path) -> Result<ExitCode, CliError> {
     let settings = load_node_settings(config)?;
     let data_dir = &settings.storage.data_dir;
-    require_owner(data_dir)?;
     if let Encryption::KeyFile(file) = &settings.storage.encryption
         && !file.exists()
     {
         // This fails for encrypted data, whose missing key must not be replaced by a new one.
         drop(inspect_log(&StoreOptions::new(data_dir))?);
-        generate_storage_key(file).map_err(|error| {
+        generate_storage_key(file, data_dir).map_err(|error| {
             CliError::new(format!(
                 "cannot create the key {}: {error}; write the output of `openssl rand -hex 64` to that file",
                 file.display()
@@ -100,14 +98,4 @@ fn encrypt(config: &Path) -> Result<ExitCode, CliError> {
         output::line(&format!("{} is not encrypted. Delete it.", damaged.display()));
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Rejects other users, such as root, because the node could not open the files that they create.
-pub(super) fn require_owner(data_dir: &Path) -> Result<(), CliError> {
-    use std::os::unix::fs::MetadataExt;
-    let log = data_dir.join("log.redb");
-    if log.metadata().is_ok_and(|log| log.uid() != rustix::process::geteuid().as_raw()) {
-        return Err(CliError::usage(format!("run this command as the user who owns {}", log.display())));
-    }
-    Ok(())
 }

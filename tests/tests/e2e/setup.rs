@@ -3,7 +3,7 @@
 mod go_live;
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 
@@ -241,6 +241,61 @@ async fn unencrypted_node_warns_and_can_be_converted() {
     assert_eq!(warnings(), 1, "the second start adds no warning");
     let (email, password) = (account["email"].as_str().unwrap(), account["password"].as_str().unwrap());
     Client::new(&node.url).sign_in(email, password).await;
+}
+
+/// Lists the entries at or below `path` that belong to root.
+fn owned_by_root(path: &Path) -> Vec<PathBuf> {
+    let found = path.symlink_metadata().unwrap();
+    let mut paths = Vec::from_iter((found.uid() == 0).then(|| path.to_owned()));
+    if found.is_dir() {
+        paths.extend(fs::read_dir(path).unwrap().flat_map(|entry| owned_by_root(&entry.unwrap().path())));
+    }
+    paths
+}
+
+#[tokio::test]
+#[ignore = "needs root"]
+async fn files_that_root_generates_belong_to_the_nodes_user() {
+    let folder = create_temp_dir();
+    let node = NewNode::new(folder.path(), "node");
+    let [data, backups, dkim_key, storage_key, private] =
+        ["data", "backups", "etc/dkim.pem", "etc/storage.key", "private"].map(|name| node.root.join(name));
+    let create_for_node = |directory: &Path| {
+        fs::create_dir_all(directory).unwrap();
+        chown(directory, Some(65_534), Some(65_534)).unwrap();
+    };
+    let run_as_root = async |arguments: &[&str], generated: &Path| {
+        expect_success(&node.run(arguments).await);
+        let left = [owned_by_root(generated), owned_by_root(&data)].concat();
+        assert!(left.is_empty(), "{arguments:?}: {left:?}");
+    };
+    create_for_node(&data);
+    create_for_node(&backups);
+    expect_success(&node.set_up(&["init", "--operator", OPERATOR]).await);
+    let mail = format!(
+        "\n[cluster.mail]\nfrom = 'tickets@example.org'\ndkim = {{ selector = 's1', key = {{ file = {dkim_key:?} }} }}\n"
+    );
+    let configuration = fs::read_to_string(node.config()).unwrap();
+    fs::write(node.config(), format!("{configuration}{mail}")).unwrap();
+    run_as_root(&["mail", "key", "--ed25519"], &dkim_key).await;
+    fs::write(node.config(), configuration).unwrap();
+
+    fs::create_dir(&private).unwrap();
+    create_for_node(&data.join("spare"));
+    symlink(&private, data.join("spare/link")).unwrap();
+    run_as_root(&["keys", "rotate", "storage"], &storage_key).await;
+    let [shared, kept] = [&backups, &private].map(|parent| parent.join("monday").display().to_string());
+    run_as_root(&["backup", "--to", &shared], &backups).await;
+    run_as_root(&["backup", "--to", &kept], &data).await;
+    for path in [private.join("monday"), private.join("monday.key"), private, node.config()] {
+        assert_eq!(path.metadata().unwrap().uid(), 0, "{}", path.display());
+    }
+
+    fs::remove_dir_all(&data).unwrap();
+    create_for_node(&data);
+    fs::write(data.join("notes"), "root's own").unwrap();
+    expect_success(&node.run(&["restore", "--from", &kept]).await);
+    assert_eq!(owned_by_root(&data), [data.join("notes")]);
 }
 
 #[tokio::test]

@@ -2,7 +2,6 @@
 //!
 //! `marquee backup` is a separate process, and only it knows whether the backup was written and verified.
 
-use std::os::unix::fs::{MetadataExt, fchown};
 use std::path::Path;
 use std::time::SystemTime;
 use std::{fs, io};
@@ -17,10 +16,7 @@ pub fn record_backup(data_dir: &Path) -> io::Result<()> {
     let path = data_dir.join(MARKER_FILE);
     // A backup job that ran as another user may own the old file. If removing it fails, so does creating it.
     _ = fs::remove_file(&path);
-    let (marker, directory) = (fs::File::create_new(path)?, fs::metadata(data_dir)?);
-    // If the job runs as root, `marquee doctor` would report the file's owner. Other users cannot change it.
-    _ = fchown(&marker, Some(directory.uid()), Some(directory.gid()));
-    Ok(())
+    fs::File::create_new(path).map(drop)
 }
 
 /// Returns when [`record_backup`] was last called for this data directory.

@@ -96,7 +96,7 @@ fn write_settings(
     std::fs::create_dir_all(&folder)?;
     // The data of a demo that began without a key stays unencrypted.
     if !file.exists() && !folder.join("state.redb").exists() && !key.exists() {
-        generate_storage_key(&key)?;
+        generate_storage_key(&key, &folder)?;
     }
     let resolver = arguments.dns_resolver;
     let mut text = format!(

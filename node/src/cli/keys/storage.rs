@@ -16,7 +16,6 @@ use marquee_state::secret_files::SecretFiles;
 use zeroize::Zeroizing;
 
 use crate::cli::setup::files::generate_storage_key;
-use crate::cli::storage::require_owner;
 use crate::cli::{CliError, load_node_settings, output};
 use crate::node::store_options;
 
@@ -36,7 +35,6 @@ pub(in crate::cli) struct Args {
 pub(in crate::cli) fn run(args: &Args) -> Result<ExitCode, CliError> {
     let settings = load_node_settings(&args.config)?;
     let data_dir = &settings.storage.data_dir;
-    require_owner(data_dir)?;
     let directory = File::open(data_dir).map_err(cannot_open(data_dir))?;
     if matches!(directory.try_lock(), Err(fs::TryLockError::WouldBlock)) {
         return Err(CliError::new(format!("another command is changing {}", data_dir.display())));
@@ -115,7 +113,7 @@ fn read_or_generate(source: &Encryption, old: &StoreOptions) -> Result<StorageKe
             // This fails once a rotation has begun, because its key must not be replaced by another.
             drop(inspect_log(old)?);
             let removed = if is_empty { fs::remove_file(file) } else { Ok(()) };
-            removed.and_then(|()| generate_storage_key(file)).map_err(|error| {
+            removed.and_then(|()| generate_storage_key(file, &old.data_dir)).map_err(|error| {
                 CliError::new(format!(
                     "cannot create the key {}: {error}; write the output of `openssl rand -hex 64` to a file, \
                      and pass it with --new-key-file",

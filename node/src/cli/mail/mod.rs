@@ -2,10 +2,7 @@
 
 mod dns_checks;
 
-use std::fs::OpenOptions;
-use std::io::Write as _;
 use std::net::SocketAddr;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -16,6 +13,7 @@ use serde::Serialize;
 
 use super::cluster::table::Table;
 use super::{CliError, build_runtime, load_node_settings, load_settings, output};
+use crate::generated_files::{NodeUser, write_new};
 use crate::node::build_email_sender;
 
 /// E-mail commands.
@@ -74,12 +72,13 @@ impl CheckResult {
 pub(super) fn run(command: MailCommand) -> Result<ExitCode, CliError> {
     match command {
         MailCommand::Key { config, ed25519 } => {
-            let (written, current) =
-                (load_node_settings(&config)?.cluster.mail, load_settings(&config)?.cluster.mail);
+            let settings = load_node_settings(&config)?;
+            let owner = NodeUser::of(&settings.storage.data_dir);
+            let (written, current) = (settings.cluster.mail, load_settings(&config)?.cluster.mail);
             // A new key must exist before it can become a cluster setting.
             let selector = |mail: &Mail| mail.dkim.as_ref().map(|dkim| dkim.selector.clone());
             let is_new = written.dkim.is_some() && selector(&written) != selector(&current);
-            ensure_dkim_key(if is_new { &written } else { &current }, ed25519)
+            ensure_dkim_key(if is_new { &written } else { &current }, ed25519, owner)
         }
         MailCommand::Check { config, to, dns, json } => {
             let settings = load_settings(&config)?;
@@ -109,7 +108,7 @@ fn format_results(findings: &[CheckResult]) -> String {
     table.render()
 }
 
-fn ensure_dkim_key(mail: &Mail, ed25519: bool) -> Result<ExitCode, CliError> {
+fn ensure_dkim_key(mail: &Mail, ed25519: bool, owner: Option<NodeUser>) -> Result<ExitCode, CliError> {
     let dkim = mail.dkim.as_ref().ok_or_else(|| {
         CliError::usage(
             "no DKIM key is configured; add dkim = { selector = \"marquee\", key = { file = \"/etc/marquee/dkim.pem\" } } \
@@ -121,7 +120,7 @@ fn ensure_dkim_key(mail: &Mail, ed25519: bool) -> Result<ExitCode, CliError> {
         && !file.exists()
     {
         let kind = if ed25519 { KeyKind::Ed25519 } else { KeyKind::Rsa };
-        write_key(file, kind)?;
+        write_key(file, kind, owner)?;
         output::notice(&format!(
             "Generated {}. In a cluster, apply it with `marquee cluster settings set`.",
             file.display()
@@ -133,11 +132,9 @@ fn ensure_dkim_key(mail: &Mail, ed25519: bool) -> Result<ExitCode, CliError> {
 }
 
 /// Writes a new key to a file readable only by its owner. Fails if the file exists.
-fn write_key(file: &Path, kind: KeyKind) -> Result<(), CliError> {
-    let key = new_key(kind)?;
-    let cannot = |error: std::io::Error| CliError::new(format!("cannot write {}: {error}", file.display()));
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(file).map_err(cannot)?;
-    file.write_all(key.as_bytes()).and_then(|()| file.sync_all()).map_err(cannot)
+fn write_key(file: &Path, kind: KeyKind, owner: Option<NodeUser>) -> Result<(), CliError> {
+    write_new(file, new_key(kind)?.as_bytes(), 0o600, owner)
+        .map_err(|error| CliError::new(format!("cannot write {}: {error}", file.display())))
 }
 
 /// Formats the DKIM record for a zone file, splitting it because each TXT string is limited to 255

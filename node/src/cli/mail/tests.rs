@@ -28,8 +28,8 @@ fn check_outcomes(findings: &[CheckResult]) -> Vec<(&str, bool)> {
 async fn check_compares_dns_records_with_the_configuration() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("dkim.pem");
-    write_key(&file, KeyKind::Ed25519).unwrap();
-    assert!(write_key(&file, KeyKind::Ed25519).is_err(), "an existing key must not be overwritten");
+    write_key(&file, KeyKind::Ed25519, None).unwrap();
+    assert!(write_key(&file, KeyKind::Ed25519, None).is_err(), "an existing key must not be overwritten");
     let catcher = MailCatcher::start().await.unwrap();
     let mail = Mail {
         from: "Marquee <tickets@shop.example.com>".to_owned(),
@@ -115,6 +115,6 @@ async fn records_that_exist_but_cannot_work_are_reported() {
 
 #[test]
 fn missing_dkim_setting_is_reported_with_an_example() {
-    let refused = ensure_dkim_key(&Mail::default(), false).unwrap_err();
+    let refused = ensure_dkim_key(&Mail::default(), false, None).unwrap_err();
     assert!(refused.status == 2 && refused.words.contains("dkim = {"), "{}", refused.words);
 }

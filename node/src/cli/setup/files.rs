@@ -1,8 +1,8 @@
 //! Creates a new node's files with safe permissions, and removes them again if the setup fails.
 
-use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, lchown};
+use std::fs::{self, DirBuilder, File, Permissions};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, lchown};
 use std::path::{Component, Path, PathBuf};
 
 use data_encoding::HEXLOWER;
@@ -14,9 +14,7 @@ use serde::Serialize;
 use zeroize::Zeroizing;
 
 use crate::cli::CliError;
-
-/// Entries that show that a directory has a node's data.
-const NODE_ENTRIES: [&str; 4] = ["log.redb", "state.redb", "keys", "cluster"];
+use crate::generated_files::{NODE_ENTRIES, NodeUser, write_new};
 
 /// The absolute paths of a node's files.
 #[derive(Serialize)]
@@ -84,7 +82,7 @@ impl<'p> NewFiles<'p> {
             let key = Encryption::KeyFile(paths.key_file.clone()).read_key()?;
             key.map(|key| StorageKey::new(*key.bytes())).transpose()?;
         } else {
-            generate_storage_key(&paths.key_file).map_err(failed(&paths.key_file))?;
+            generate_storage_key(&paths.key_file, &paths.data_dir).map_err(failed(&paths.key_file))?;
             files.created.push(paths.key_file.clone());
         }
         Ok(files)
@@ -105,7 +103,7 @@ impl<'p> NewFiles<'p> {
             let file = self.paths.cluster_files.join(name);
             let directory = file.parent().unwrap_or(&self.paths.cluster_files);
             DirBuilder::new().recursive(true).mode(0o700).create(directory).map_err(failed(directory))?;
-            write_new(&file, content, 0o600).map_err(failed(&file))?;
+            write_new(&file, content, 0o600, None).map_err(failed(&file))?;
         }
         Ok(())
     }
@@ -122,25 +120,19 @@ impl<'p> NewFiles<'p> {
     /// Writes the configuration file and keeps all files. As root, first gives them to the data directory's owner.
     pub(super) fn commit(&mut self, configuration: &str) -> Result<(), CliError> {
         let NodePaths { config, data_dir, .. } = self.paths;
-        let owner = data_dir.metadata().map_err(failed(data_dir))?;
-        let is_root = rustix::process::geteuid().is_root();
-        if is_root {
-            // The join key and its storage key may be from an earlier attempt. A confined box office keeps
-            // using the join key.
+        let group = data_dir.metadata().map_err(failed(data_dir))?.gid();
+        if let Some(user) = NodeUser::of(data_dir) {
+            // The join key may be from an earlier attempt. A confined box office keeps using it.
             let join_key = data_dir.join(KEY_DIRECTORY);
-            let is_retry = self.foreign.as_ref().is_some_and(|foreign| foreign.contains(&join_key));
-            let mut paths = self.own_entries();
-            paths.extend(is_retry.then(|| self.paths.key_file.clone()));
-            paths.extend(join_key.exists().then_some(join_key));
-            for path in paths {
-                change_owner(&path, owner.uid(), owner.gid()).map_err(failed(&path))?;
+            for path in self.own_entries().into_iter().chain(join_key.exists().then_some(join_key)) {
+                user.take_over(&path).map_err(failed(&path))?;
             }
         }
-        write_new(config, configuration.as_bytes(), 0o640).map_err(failed(config))?;
+        write_new(config, configuration.as_bytes(), 0o640, None).map_err(failed(config))?;
         self.created.push(config.clone());
-        if is_root {
+        if rustix::process::geteuid().is_root() {
             // The node's user can read its configuration, but not change it.
-            lchown(config, None, Some(owner.gid())).map_err(failed(config))?;
+            lchown(config, None, Some(group)).map_err(failed(config))?;
         }
         self.is_committed = true;
         Ok(())
@@ -186,31 +178,12 @@ impl Drop for NewFiles<'_> {
     }
 }
 
-/// Writes a new random storage key that only its owner can read.
-pub(in crate::cli) fn generate_storage_key(file: &Path) -> io::Result<()> {
+/// Writes a new random storage key that only the user of the node in `data_dir` can read.
+pub(in crate::cli) fn generate_storage_key(file: &Path, data_dir: &Path) -> io::Result<()> {
     let key = Zeroizing::new(random_bytes::<{ StorageKey::LENGTH }>());
     let mut text = Zeroizing::new(HEXLOWER.encode(&*key));
     text.push('\n');
-    write_new(file, text.as_bytes(), 0o600)
-}
-
-/// Durably writes a file that must not exist yet. A failed write leaves no file.
-fn write_new(path: &Path, content: &[u8], mode: u32) -> io::Result<()> {
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    file.set_permissions(Permissions::from_mode(mode))
-        .and_then(|()| file.write_all(content))
-        .and_then(|()| file.sync_all())
-        .and_then(|()| File::open(directory)?.sync_all())
-        .inspect_err(|_error| _ = fs::remove_file(path))
-}
-
-/// Changes the owner of a file, or of a directory and its contents. Does not follow symbolic links.
-fn change_owner(path: &Path, user: u32, group: u32) -> io::Result<()> {
-    if path.symlink_metadata()?.is_dir() {
-        list(path)?.iter().try_for_each(|entry| change_owner(entry, user, group))?;
-    }
-    lchown(path, Some(user), Some(group))
+    write_new(file, text.as_bytes(), 0o600, NodeUser::of(data_dir))
 }
 
 fn list(directory: &Path) -> io::Result<Vec<PathBuf>> {
