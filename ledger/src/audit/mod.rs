@@ -21,8 +21,8 @@
 //! reported as readable text. An [`IncrementalCheck`] runs a subset of the checks incrementally.
 
 mod accounting;
-mod cards;
 mod documents;
+mod gift_cards;
 mod hash_chain;
 mod imported_orders;
 mod incremental;
@@ -105,7 +105,7 @@ pub fn audit(
     seat_ownership::check(state, &names, &mut findings)?;
     offices::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
     accounting::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
-    cards::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
+    gift_cards::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
     Ok(findings.report)
 }
 

@@ -9,9 +9,9 @@
 //!
 //! Whether the party may make the change is decided by the [rules](crate::rules).
 
-mod cards;
 mod disputes;
 mod draft;
+mod gift_cards;
 mod groups;
 mod lines;
 mod recovery;

@@ -11,8 +11,8 @@ use marquee_ledger::pricing::FeeScope;
 use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, Order, OrderId, levels};
 
 use super::{Shop, basket, by_transfer, performance, seat_request, terms};
-use crate::cards::cancellation;
 use crate::documents::document_request;
+use crate::gift_cards::cancellation;
 use crate::office::basket_till::{BasketTill, tickets};
 use crate::order_lines::sale::sale;
 

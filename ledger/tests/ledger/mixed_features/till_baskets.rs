@@ -13,7 +13,7 @@ use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal};
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::performance;
-use crate::cards::SELLER;
+use crate::gift_cards::SELLER;
 use crate::office::basket_till::{BasketTill, CASH, SERIES, Slip, seat, series_definition, tickets, whole};
 use crate::packages::CHOICE;
 

@@ -16,7 +16,7 @@ use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, Order
 use super::coverage::Seeds;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::performance;
-use crate::cards::cancellation;
+use crate::gift_cards::cancellation;
 use crate::office::basket_till::{BasketTill, CASH, seat, tickets, till_id, whole};
 
 const STEPS: usize = 20;

@@ -22,8 +22,8 @@ use marquee_ledger::{
 };
 
 use crate::baskets::{Shop, performance, terms};
-use crate::cards::SELLER;
 use crate::fixture::VENUE;
+use crate::gift_cards::SELLER;
 
 pub(crate) const CASH: Tender = Tender::Cash { given: None };
 pub(crate) const GIFT_CARD: PerformanceId = PerformanceId::from_parts(2, VENUE, 30);

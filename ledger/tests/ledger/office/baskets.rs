@@ -16,8 +16,8 @@ use marquee_ledger::{Command, ExtendedRefusal, Refusal, VenueId};
 
 use super::basket_till::{BasketTill, CASH, SERIES, seat, series_definition, tickets, till_id, whole};
 use crate::baskets::{performance, terms};
-use crate::cards::SELLER;
 use crate::fixture::{START_MS, VENUE, guest_buyer};
+use crate::gift_cards::SELLER;
 
 #[test]
 fn a_basket_has_one_fee_and_one_rounding_and_its_dates_return_separately() {

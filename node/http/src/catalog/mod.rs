@@ -1,8 +1,8 @@
 //! Routes for venues, halls, events, performances, images and reviews.
 
-pub(crate) mod card_products;
 pub(crate) mod event_request;
 pub(crate) mod events;
+pub(crate) mod gift_card_products;
 pub(crate) mod halls;
 pub(crate) mod images;
 pub(crate) mod imports;

@@ -7,7 +7,7 @@ use marquee_services::selling::order_imports::{ImportOptions, import_subscriber_
 use marquee_services::selling::packages;
 use serde::Deserialize;
 
-use super::card_imports::SheetImportResult;
+use super::gift_card_imports::SheetImportResult;
 use super::order_imports::sheet_options;
 use crate::catalog::halls::run_blocking;
 use crate::extract::{Id, IdempotencyKey, Query, RawBody};

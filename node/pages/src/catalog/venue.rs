@@ -17,7 +17,7 @@ use crate::catalog::event_card::EventCard;
 use crate::catalog::home::EventListPosition;
 use crate::catalog::images::ImageView;
 use crate::catalog::timetable::{Timetable, TimetableScope};
-use crate::selling::card_shop::card_shop_path;
+use crate::selling::gift_card_shop::card_shop_path;
 use crate::selling::packages::overview::PackageCard;
 use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 

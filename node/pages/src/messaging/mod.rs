@@ -1,10 +1,10 @@
 //! The content of e-mails, SMS and push messages, and the pages for choosing which to receive.
 
-mod card_refunds;
 mod email_branding;
 mod email_dates;
 pub mod emails;
 mod embedded_tickets;
+mod gift_card_refunds;
 pub(crate) mod notifications;
 pub(crate) mod optional_emails;
 pub(crate) mod order_emails;

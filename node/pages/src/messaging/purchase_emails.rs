@@ -20,9 +20,9 @@ use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{Message, has_email};
 use marquee_texts::Texts;
 
-use super::card_refunds::possible_card_refund;
 use super::email_branding::EmailBranding;
 use super::emails::{EmailContent, MessageComposer, buyer_credentials, ticket_attachments};
+use super::gift_card_refunds::possible_card_refund;
 use super::order_emails::{OrderEmailContext, has_blocked_tickets, is_outdated};
 use super::remaining_dates::describe_remaining_dates;
 use super::split_refunds::{describe_other_refunds, is_stated_elsewhere};

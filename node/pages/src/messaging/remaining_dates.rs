@@ -7,7 +7,7 @@ use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState};
 use marquee_ledger::order::RefundId;
 use marquee_texts::Texts;
 
-use super::card_refunds::CardRefundTexts;
+use super::gift_card_refunds::CardRefundTexts;
 use super::refund_text::describe_refund_with_amount;
 
 /// Returns the e-mail's paragraphs.

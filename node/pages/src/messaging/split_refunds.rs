@@ -10,7 +10,7 @@ use marquee_ledger::{BookingNumber, Order};
 use marquee_services::selling::order_history::sum;
 use marquee_texts::Texts;
 
-use crate::messaging::card_refunds::{CardRefundTexts, possible_card_refund};
+use crate::messaging::gift_card_refunds::{CardRefundTexts, possible_card_refund};
 use crate::messaging::refund_text::describe_refund;
 
 /// A refund from the payment of another order.

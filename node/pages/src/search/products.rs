@@ -6,7 +6,7 @@ use marquee_ledger::OrganizationId;
 use marquee_search::matching::{Document, Query};
 
 use super::SearchForm;
-use crate::selling::card_shop::{ProductView, card_shop_path, products_on_sale};
+use crate::selling::gift_card_shop::{ProductView, card_shop_path, products_on_sale};
 use crate::selling::packages::overview::PackageCard;
 use crate::web::visit::PageContext;
 

@@ -12,8 +12,8 @@ use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::BasketItem;
 
 use super::basket_cookie::{BasketCookie, BasketEntry, basket_key};
-use super::card_shop::card_shop_path;
 use super::checkout_access::{HoldLookup, find_own_hold};
+use super::gift_card_shop::card_shop_path;
 use crate::web::visit::PageContext;
 
 /// A hold that expired longer ago belongs to an earlier visit, and is dropped without a notice.

@@ -8,7 +8,7 @@ use marquee_state::catalog::entity::Event;
 
 use super::brand_assets;
 use super::visit::{NavItem, PageContext, PageLayout};
-use crate::selling::card_shop::card_shop_path;
+use crate::selling::gift_card_shop::card_shop_path;
 
 /// The URL paths that the header of a seller's pages leads to.
 #[derive(Clone)]

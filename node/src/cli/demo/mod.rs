@@ -1,7 +1,7 @@
 //! `marquee demo`: a cluster of three nodes, the sandbox gateway and a catalog, on this machine.
 
-mod cards;
 mod customer;
+mod gift_cards;
 mod history;
 mod ports;
 mod rush;
@@ -198,7 +198,7 @@ impl DemoOutput {
             text.push_str(&format!(
                 "That cinema accepts the gift card {} and the pass {}.\n",
                 GIFT_CARD_CODE,
-                cards::PASS_CODE
+                gift_cards::PASS_CODE
             ));
         }
         if self.nodes.len() > 1 {

@@ -65,7 +65,7 @@ pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
     }
     seller.remove_redundant_overrides(cinema).await?;
     Box::pin(enroll_clerk(node, cinema)).await?;
-    Box::pin(super::cards::add(&seller.context, seller.organization, &matinee)).await?;
+    Box::pin(super::gift_cards::add(&seller.context, seller.organization, &matinee)).await?;
     let concert_hall = seller.first_performance(EVENT_KEY)?.venue;
     Box::pin(super::season::add(&seller.context, concert_hall))
         .await

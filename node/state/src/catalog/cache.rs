@@ -15,10 +15,10 @@
 //! serve staff and workers, and include drafts too. All of these exceptions also return planned performances, so public
 //! pages use [`CatalogIndex::listed_showtimes`].
 
-mod card_products;
 mod drafts;
 mod entities;
 mod event_scopes;
+mod gift_card_products;
 mod guard;
 mod hidden;
 mod late_sales;
@@ -245,7 +245,7 @@ pub struct CatalogIndex {
     scopes: EventIndexes,
     slug_codes: slugs::SlugCodes,
     pub(super) words: words::WordIndex,
-    card_products: card_products::CardProducts,
+    card_products: gift_card_products::CardProducts,
     drafts: drafts::Drafts,
     hidden: BTreeMap<PerformanceId, Arc<Performance>>,
     /// The extensions of events and uncompressed performances, by id.

@@ -12,8 +12,8 @@ use marquee_ledger::{
 use marquee_schema::{Extends, Level, Stored as _};
 use redb::{ReadTransaction, WriteTransaction};
 
-mod card_products;
 mod end_times;
+mod gift_card_products;
 mod images;
 mod migration;
 mod publication;

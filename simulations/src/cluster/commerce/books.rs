@@ -8,7 +8,7 @@ use marquee_ledger::ids::CardId;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{EventId, FatalError, OrderId, OrganizationId, PerformanceId};
 
-use super::cards::check_liability;
+use super::gift_cards::check_liability;
 use super::venue::{GUEST, GUEST_EVENT, HOST, HOST_EVENT};
 use crate::cluster::gateway::PaymentTotals;
 use crate::cluster::journal::VenueJournal;

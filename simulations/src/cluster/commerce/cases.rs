@@ -16,7 +16,7 @@ use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, Outcome};
 use super::baskets::BasketCase;
 use super::books::FinalState;
 use super::buyers::{Shopper, guest, payment_choice, request_document};
-use super::cards::CardCase;
+use super::gift_cards::CardCase;
 use super::imports::ImportCase;
 use super::till::TillCase;
 use super::venue::{GUEST, GUEST_SEATS, HOST};

@@ -4,8 +4,8 @@ use marquee_ledger::cards::{BalanceCorrection, CardAction, CardCommand, CardPayo
 use marquee_ledger::{AccountId, ExtendedCommand};
 
 use super::model::{Model, VISIT_VALUE};
-use crate::cards::SELLER;
 use crate::fixture::VENUE;
+use crate::gift_cards::SELLER;
 
 impl Model {
     pub(super) fn correct_card(&mut self) -> Option<()> {

@@ -10,8 +10,8 @@ use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedOutcome};
 
 use super::model::{Basket, CARD_PRICE, Channel, Line, Model, SEATS};
 use crate::baskets::{PRICES, seat_request, terms};
-use crate::cards::{SELLER, cancellation};
 use crate::fixture::VENUE;
+use crate::gift_cards::{SELLER, cancellation};
 
 impl Basket {
     /// Ends a line, and returns its money, with the order fee if it was the last ticket.

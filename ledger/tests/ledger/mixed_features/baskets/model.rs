@@ -9,8 +9,8 @@ use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::{EventId, ExtendedCommand, HoldId, OrderId};
 
 use crate::baskets::{Shop, performance, terms};
-use crate::cards::SELLER;
 use crate::fixture::{TestLedger, VENUE};
+use crate::gift_cards::SELLER;
 use crate::office::basket_till::BasketTill;
 
 pub(super) const SEATS: u32 = 7;

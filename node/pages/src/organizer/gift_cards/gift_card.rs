@@ -27,7 +27,7 @@ use crate::organizer::forms::form::{
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::orders::order_import::SheetImportPage;
 use crate::organizer::view_models::Breadcrumb;
-use crate::selling::card_balance::CardView;
+use crate::selling::gift_card_balance::CardView;
 use crate::support::staff_names::load_account_names;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};

@@ -23,7 +23,7 @@ use crate::organizer::forms::form::{
 };
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
-use crate::selling::card_balance::CardView;
+use crate::selling::gift_card_balance::CardView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
 const PAGE_SIZE: usize = 50;

@@ -19,7 +19,7 @@ use crate::organizer::forms::form::{Field, FieldErrors, FieldGroup, FieldOption,
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::Breadcrumb;
-use crate::selling::card_shop::ProductView;
+use crate::selling::gift_card_shop::ProductView;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 

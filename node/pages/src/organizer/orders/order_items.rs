@@ -22,9 +22,9 @@ use super::refunds::can_refund;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::Badge;
-use crate::selling::card_balance::CardView;
 use crate::selling::exchange::exchangeable_tickets;
 use crate::selling::exchange_review::ExchangeLink;
+use crate::selling::gift_card_balance::CardView;
 use crate::selling::transfers::describe_recipient;
 use crate::web::visit::PageContext;
 

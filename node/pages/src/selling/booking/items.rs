@@ -18,7 +18,7 @@ use marquee_state::levels;
 use marquee_texts::FormattedTime;
 
 use super::access::OpenedPurchase;
-use super::cards::BookingCards;
+use super::gift_cards::BookingCards;
 use super::status::StatusBadge;
 use super::tickets::TicketView;
 use crate::selling::cancellation::cancellable_tickets;

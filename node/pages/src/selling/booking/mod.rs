@@ -1,8 +1,8 @@
 //! `/bookings/{order}`: the buyer's page for the whole purchase of an order.
 
 pub(super) mod access;
-mod cards;
 pub(crate) mod forms;
+mod gift_cards;
 mod items;
 mod money;
 mod page;
@@ -28,7 +28,7 @@ use self::page::BookingPage;
 pub(crate) use self::status::{StatusBadge, order_status_badge, translate_reason};
 pub(crate) use self::tickets::{render_qr_svg, seat_details};
 use crate::selling::basket_cookie::BasketCookie;
-use crate::selling::checkout_cards::cards_cookie;
+use crate::selling::checkout_gift_cards::cards_cookie;
 use crate::selling::exchange_review::show_completion;
 use crate::selling::remembered_bookings;
 use crate::web::error_pages::ProblemView;

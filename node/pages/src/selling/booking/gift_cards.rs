@@ -9,7 +9,7 @@ use marquee_ledger::cards::CardStatus;
 use marquee_print::gift_card::PrintableCard;
 use marquee_services::selling::permissions::CallerCredentials;
 
-use crate::selling::card_balance::CardView;
+use crate::selling::gift_card_balance::CardView;
 use crate::web::visit::PageContext;
 
 /// The data of `booking_cards.html`.

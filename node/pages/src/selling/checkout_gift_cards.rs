@@ -13,9 +13,9 @@ use marquee_services::selling::gift_cards::{card_balance, own_cards, quote_cards
 use marquee_texts::Texts;
 
 use super::basket::{Basket, format_holds, parse_holds};
-use super::card_balance::{CardView, with_pin};
 use super::checkout_form::CheckoutForm;
 use super::checkout_lines::hold_lines;
+use super::gift_card_balance::{CardView, with_pin};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::PageContext;
 
