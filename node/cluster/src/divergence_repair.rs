@@ -182,7 +182,7 @@ async fn pause_sales(replica: &Replica, leftover: &DivergedState, venue: u32) ->
         Ok(_answer) => tracing::error!(
             venue,
             "only this diverged replica has some of the venue's sales, so online sales were paused; run \
-             `marquee payments reconcile`, enter those sales again, and run `marquee cluster reopen-sales`"
+             `marquee payments reconcile --plan`, and follow the steps that it prints"
         ),
         Err(Failure::TooNew { .. }) => {}
         Err(failure) => return Err(failure),

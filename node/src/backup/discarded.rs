@@ -62,7 +62,7 @@ impl DiscardedChanges {
             Err(error) => {
                 report(&format!(
                     "Failed to read the archive after the restore point: {error}\nRepair the archive and restore \
-                     again, or accept the loss with `marquee payments reconcile --dismiss`."
+                     again, or dismiss the loss in the steps below."
                 ));
                 (Self::default(), restored_venues(restored)?)
             }
@@ -71,7 +71,7 @@ impl DiscardedChanges {
         if count > 0 {
             report(&format!(
                 "Bookings and performances that changed after the restore point: {count}. \
-                 `marquee payments reconcile` lists them; resolve them with --adopt or --dismiss."
+                 The archive can return them, so do not enter them again."
             ));
         }
         if !changes.documents.is_empty() {
@@ -85,7 +85,7 @@ impl DiscardedChanges {
         if !unknown.is_empty() {
             report(&format!(
                 "Venues whose archive is unreadable or ends early, so that their last changes are unknown: {}. \
-                 `marquee payments reconcile` lists them until you accept the loss with --dismiss.",
+                 The reconciliation lists them until you dismiss the loss.",
                 unknown.len()
             ));
         }

@@ -16,7 +16,9 @@ use marquee_ledger::plural::counted;
 use marquee_state::secret_files::SecretFiles;
 use serde::Serialize;
 
-use super::cluster::paused_sales::REOPENING_STEPS;
+use super::cluster::ConnectionArgs;
+use super::cluster::printed_commands::{ConnectionOptions, shell_quote};
+use super::cluster::recovery_steps::{FIRST_STEP, REENROLLMENT_STEP};
 use super::cluster::table::Table;
 use super::deadline::Deadline;
 use super::{CliError, build_runtime, output};
@@ -491,8 +493,6 @@ pub(super) fn restore(
             "This node starts the cluster {cluster:?} again as its only member. Join full nodes with \
              empty data directories. Nodes of the old cluster cannot connect to it: stop them, or they \
              will sell the same seats.\n\
-             Before you reconcile, run `marquee cluster join` with a new token on each surviving box office; \
-             it keeps its data.\n\
              Edge credentials are revoked: restart edge nodes with one from `marquee cluster edge-credential create`.\n"
         ));
     }
@@ -507,11 +507,19 @@ pub(super) fn restore(
              node and run `marquee cluster write-off GROUP`.\n"
         ));
     }
-    let config = config.map_or_else(|| "node.toml".to_owned(), |config| config.display().to_string());
-    output::text(&format!(
-        "Sales made after the backup are missing, so online sales are paused. Tills keep working.\n\n\
-         Start the node with `marquee serve --config {config}`, which logs a reconciliation report. Pass the \
-         same --config to the commands below.\n\n{REOPENING_STEPS}"
-    ));
+    output::text(&format_restore_steps(config.unwrap_or(Path::new("node.toml")), cluster.is_some()));
     Ok(status)
+}
+
+fn format_restore_steps(config: &Path, is_cluster: bool) -> String {
+    let file = shell_quote(&config.display().to_string());
+    let offices = if is_cluster {
+        format!("If a box office has survived, it has all of its sales. {REENROLLMENT_STEP}\n  3. ")
+    } else {
+        String::new()
+    };
+    ConnectionOptions::new(&ConnectionArgs::local(config)).complete(&format!(
+        "Sales made after the backup are missing, so online sales are paused. Tills keep working.\n\nNext steps:\n  \
+         1. Start the node with its service, or with `marquee serve --config {file}`.\n  2. {offices}{FIRST_STEP}"
+    ))
 }

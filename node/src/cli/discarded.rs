@@ -11,6 +11,7 @@ use serde_json::json;
 
 use super::CliError;
 use super::cluster::client::OperatorClient;
+use super::cluster::recovery_steps::decision_word;
 use super::cluster::table::Table;
 
 const RESOLUTION_PATH: &str = "/v1/payments/discarded/resolution";
@@ -18,15 +19,18 @@ const RESOLUTION_PATH: &str = "/v1/payments/discarded/resolution";
 /// The operator's decision on discarded changes.
 #[derive(Debug, Args)]
 pub(super) struct DiscardedArgs {
-    /// Apply each change that a restore discarded and the archive has, and e-mail the buyer.
+    /// Like --keep, but only from the archive.
     #[arg(long, conflicts_with = "plan")]
-    adopt: bool,
-    /// Drop each discarded change and e-mail the buyer. With --adopt, drop only those that cannot be adopted.
+    pub(super) adopt: bool,
+    /// Drop each change that a restore discarded, and e-mail the buyer. With --keep, drop only those that cannot be kept.
     #[arg(long, conflicts_with = "plan")]
     pub(super) dismiss: bool,
-    /// Adopt or dismiss only this change. Can be repeated. Without --order, it also limits --rebook and --refund.
+    /// Keep or dismiss only this change. Can be repeated. Without --order, it also limits --refund.
     #[arg(long = "change", value_name = "ID")]
-    changes: Vec<String>,
+    pub(super) changes: Vec<String>,
+    /// Whether to adopt a purchase without the orders whose seats are taken, and refund those.
+    #[arg(skip)]
+    pub(super) refunds_taken_seats: bool,
 }
 
 /// The discarded changes, with the results of this run.
@@ -46,6 +50,14 @@ struct ListedChange {
     change: DiscardedChangeBody,
     #[serde(flatten)]
     resolution: Option<ChangeResolutionBody>,
+}
+
+impl ListedChange {
+    /// Returns whether the adoption was just rejected because a seat is taken.
+    fn is_blocked(&self) -> bool {
+        let reason = Some(DiscardedRefusal::SeatUnavailable.to_string());
+        self.resolution.as_ref().is_some_and(|result| result.reason == reason)
+    }
 }
 
 impl DiscardedArgs {
@@ -130,6 +142,38 @@ impl DiscardedReport {
         self.unreachable_groups.is_empty() && self.open.iter().all(|open| open.change.differences.is_empty())
     }
 
+    /// Returns the steps that resolve the open changes. `reconcile` is the command without a decision.
+    pub(super) fn next_steps(&self, reconcile: &str) -> Vec<String> {
+        let open = self.open.iter().filter(|open| !open.change.differences.is_empty());
+        // Only changes to orders and performances can be adopted.
+        let (mut manual, adoptable): (Vec<_>, Vec<_>) =
+            open.partition(|open| open.change.performance_id.is_empty());
+        let mut steps = Vec::new();
+        if adoptable.iter().any(|open| open.resolution.is_none()) {
+            steps.push(format!(
+                "Check the changes that the restore discarded. Then run `{reconcile} --keep`, which returns them from \
+                 the archive. If you restored in order to undo a change, first run it with --dismiss --refund --change and \
+                 the id, instead of --keep."
+            ));
+        } else if adoptable.iter().any(|open| !open.change.order_ids.is_empty()) {
+            steps.push(format!(
+                "Some purchases were not kept. Free their seats if you can. Then run `{reconcile} --keep --refund \
+                 --dismiss`, which refunds the orders whose seats are taken. If it dismisses a purchase, you owe its \
+                 buyer all that was paid outside the gateway."
+            ));
+        } else {
+            manual.extend(adoptable);
+        }
+        if !manual.is_empty() {
+            let changes: String = manual.iter().map(|open| format!(" --change {}", open.change.id)).collect();
+            steps.push(format!(
+                "Some discarded changes cannot be kept, such as those to gift cards. Have the sellers repeat them. \
+                 Then run `{reconcile} --dismiss{changes}`."
+            ));
+        }
+        steps
+    }
+
     pub(super) fn format(&self) -> String {
         let mut text = String::new();
         if !self.resolved.is_empty() {
@@ -139,10 +183,7 @@ impl DiscardedReport {
             ));
         }
         if !self.open.is_empty() {
-            text.push_str(&format!(
-                "\nChanges that the restore discarded:\n{}Resolve them with `marquee payments reconcile` and --adopt, --dismiss, or both.\n",
-                format_table(&self.open)
-            ));
+            text.push_str(&format!("\nChanges that the restore discarded:\n{}", format_table(&self.open)));
         }
         for group in &self.unreachable_groups {
             text.push_str(&format!(
@@ -182,15 +223,23 @@ impl DiscardedReport {
                 self.adopt_swap(client).await?;
             }
         }
+        if args.refunds_taken_seats {
+            let blocked = self.open.iter().filter(|listed| listed.is_blocked());
+            let blocked: BTreeSet<String> = blocked.map(|listed| listed.change.id.clone()).collect();
+            self.resolve(client, "adopt_available", |change| blocked.contains(&change.id)).await?;
+        }
         Ok(())
     }
 
     /// Adopts one set of purchases that took each other's seats, among those that were just rejected.
     async fn adopt_swap(&mut self, client: &mut OperatorClient) -> Result<(), CliError> {
-        let reason = Some(DiscardedRefusal::SeatUnavailable.to_string());
         let venue_if_blocked = |listed: &ListedChange| {
-            let is_blocked = listed.resolution.as_ref().is_some_and(|result| result.reason == reason);
-            listed.change.order_ids.first().filter(|_order| is_blocked).map(|order| order.partition())
+            listed
+                .change
+                .order_ids
+                .first()
+                .filter(|_order| listed.is_blocked())
+                .map(|order| order.partition())
         };
         for (index, listed) in self.open.iter().enumerate() {
             let Some(venue) = venue_if_blocked(listed) else { continue };
@@ -238,8 +287,8 @@ fn format_table(changes: &[ListedChange]) -> String {
     for ListedChange { change, resolution } in changes {
         let tickets = format!("{} -> {}", change.tickets_now, change.tickets_discarded);
         let state = resolution.as_ref().map(|resolution| match &resolution.reason {
-            Some(reason) => format!("not adopted: {reason}"),
-            None => resolution.outcome.clone(),
+            Some(reason) => format!("not kept: {reason}"),
+            None => decision_word(&resolution.outcome),
         });
         table.add_row([
             change.id.clone(),

@@ -8,19 +8,24 @@ use serde_json::json;
 
 use super::CliError;
 use super::cluster::client::OperatorClient;
+use super::cluster::recovery_steps::decision_word;
 use super::cluster::table::Table;
 use super::discarded::{DiscardedArgs, DiscardedReport};
 
 /// The operator's decision on lost payments.
 #[derive(Debug, Args)]
 pub(super) struct RecoveryArgs {
-    /// Book the seats of each lost payment again, with the same ticket codes, and e-mail the buyer.
+    /// Keep the lost sales, with the same ticket codes, and e-mail the buyers: first from the archive, then from the
+    /// gateway's records.
+    #[arg(long, conflicts_with = "plan")]
+    keep: bool,
+    /// Like --keep, but only from the gateway's records.
     #[arg(long, conflicts_with = "plan")]
     rebook: bool,
-    /// Refund each lost payment and e-mail the buyer. With --rebook, refund only those that cannot be rebooked.
+    /// Refund each lost payment and e-mail the buyer. With --keep, refund only those that cannot be kept.
     #[arg(long, conflicts_with = "plan")]
     refund: bool,
-    /// Rebook or refund only this order. Can be repeated.
+    /// Keep or refund only the payment of this order. Can be repeated.
     #[arg(long = "order", value_name = "ORDER")]
     pub(super) orders: Vec<OrderId>,
     #[command(flatten)]
@@ -44,6 +49,13 @@ impl Recovery {
 }
 
 impl RecoveryArgs {
+    /// Turns `--keep` into the options for its two sources. `--order` names payments, so it selects no discarded change.
+    pub(super) fn expand_keep(&mut self) {
+        self.rebook |= self.keep;
+        self.discarded.refunds_taken_seats = self.keep && self.refund;
+        self.discarded.adopt |= self.keep && (self.orders.is_empty() || !self.discarded.changes.is_empty());
+    }
+
     pub(super) fn applies_to(&self, payment: &LostPaymentBody, discarded: &DiscardedReport) -> bool {
         let order = payment.order_id;
         let is_selected =
@@ -101,8 +113,8 @@ pub(super) fn format_lost_payments(recoveries: &[Recovery], lost: &[LostPaymentB
         let rows = recoveries.iter().map(|Recovery { payment, result }| {
             let state = match (result.outcome.as_str(), &result.reason) {
                 ("refunded_at_gateway", None) => "refunded without an e-mail: contact the buyer".to_owned(),
-                (outcome, Some(reason)) => format!("{}: {reason}", outcome.replace('_', " ")),
-                (outcome, None) => outcome.replace('_', " "),
+                (outcome, Some(reason)) => format!("{}: {reason}", decision_word(outcome)),
+                (outcome, None) => decision_word(outcome),
             };
             (payment, state)
         });
@@ -110,9 +122,7 @@ pub(super) fn format_lost_payments(recoveries: &[Recovery], lost: &[LostPaymentB
     }
     if !lost.is_empty() {
         let table = format_table(lost.iter().map(|payment| (payment, String::new())));
-        text.push_str(&format!(
-            "\nPayments without an order:\n{table}Resolve them with --rebook, --refund, or both.\n"
-        ));
+        text.push_str(&format!("\nPayments without an order:\n{table}"));
     }
     text
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use marquee_http::cluster::paused_sales::SalesPausesBody;
+use marquee_http::cluster::status_types::ClusterStatusBody;
 use marquee_http::selling::debts::{LegacyFaultBody, OpenChargebackBody, UnpaidRefundBody};
 use marquee_http::selling::discarded::OPEN_CHANGES;
 use marquee_http::selling::lost_payments::LostPaymentBody;
@@ -22,7 +23,8 @@ use serde_json::json;
 
 use super::cluster::ConnectionArgs;
 use super::cluster::client::OperatorClient;
-use super::cluster::paused_sales::{REMAINING_STEP, REOPENING_STEPS, fetch_pauses, format_pauses};
+use super::cluster::paused_sales::{fetch_pauses, format_pauses};
+use super::cluster::recovery_steps::{FIRST_STEP, fetch_cluster, format_steps};
 use super::cluster::table::Table;
 use super::deadline::Deadline;
 use super::discarded::DiscardedReport;
@@ -31,6 +33,10 @@ use super::payment_rehearsal::{RehearsalArgs, rehearse};
 use super::{CliError, build_runtime, output};
 use crate::health_monitor::STUCK_AFTER_MINUTES;
 
+/// The period that a reconciliation compares by default.
+pub(super) const DEFAULT_DAYS: u32 = 7;
+/// The longest period that a reconciliation can compare.
+pub(super) const DAYS_MAX: u32 = 30;
 /// The kind of difference that a later reconciliation repeats only while sales are paused.
 const TICKETS_UNKNOWN: &str = "tickets_unknown";
 
@@ -92,14 +98,14 @@ pub(super) enum PaymentsCommand {
     /// Compare the gateway's records with the ledger, and add what the ledger is missing.
     ///
     /// Also lists the orders of any age that earlier releases left wrong. Exits with 1 if a difference or an order
-    /// needs manual action. After a restore, lists the discarded changes that the archive has. Paused online sales
-    /// stay paused until you run `marquee cluster reopen-sales`.
+    /// needs manual action. After a restore, recovery or promotion, lists what was lost and prints the next steps.
+    /// Paused online sales stay paused until you run `marquee cluster reopen-sales`.
     #[command(
-        after_help = "Examples:\n  marquee payments reconcile --plan --email ops@example.com\n  marquee payments reconcile --days 30 --email ops@example.com\n  marquee payments reconcile --rebook --refund --email ops@example.com\n  marquee payments reconcile --adopt --email ops@example.com"
+        after_help = "Examples:\n  marquee payments reconcile --plan --email ops@example.com\n  marquee payments reconcile --days 30 --email ops@example.com\n  marquee payments reconcile --keep --refund --email ops@example.com"
     )]
     Reconcile {
         /// Number of past days to compare, from 1 to 30.
-        #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..=30))]
+        #[arg(long, default_value_t = DEFAULT_DAYS, value_parser = clap::value_parser!(u32).range(1..=i64::from(DAYS_MAX)))]
         days: u32,
         /// Show the differences without changing anything.
         #[arg(long)]
@@ -155,7 +161,8 @@ pub(super) fn run(command: PaymentsCommand) -> Result<ExitCode, CliError> {
             PaymentsCommand::WriteOff { reason, debt } => {
                 settle_debt(&debt, "write_off", Some(&reason), "written off").await
             }
-            PaymentsCommand::Reconcile { days, plan, recovery, asking } => {
+            PaymentsCommand::Reconcile { days, plan, mut recovery, asking } => {
+                recovery.expand_keep();
                 reconcile(&asking, days, plan, &recovery).await
             }
             PaymentsCommand::Rehearse(arguments) => rehearse(arguments).await,
@@ -396,7 +403,7 @@ async fn reconcile(
     let compared = told?;
     match asking.json {
         true => output::json(&compared),
-        false => output::text(&format_reconciliation(&compared, plan)),
+        false => output::text(&client.options.complete(&format_reconciliation(&compared, plan))),
     }
     let is_whole = compared.is_settled() && !compared.legacy_faults.iter().any(|fault| fault.needs_action);
     Ok(if is_whole { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -414,7 +421,7 @@ pub(super) struct ReconciliationResult {
     legacy_faults: Vec<LegacyFaultBody>,
     pub(super) lost_payments: Vec<LostPaymentBody>,
     recoveries: Vec<Recovery>,
-    discarded: DiscardedReport,
+    pub(super) discarded: DiscardedReport,
     /// `None` unless online sales were paused after a restore.
     covers_restore: Option<bool>,
     /// Always false. Scripts may still read this field of the JSON output.
@@ -422,6 +429,14 @@ pub(super) struct ReconciliationResult {
     /// The venues that are still paused afterward; `None` if they were not listed.
     #[serde(skip_serializing_if = "Option::is_none")]
     paused: Option<SalesPausesBody>,
+    /// The status afterward; `None` if it was not fetched.
+    #[serde(skip)]
+    cluster: Option<ClusterStatusBody>,
+    /// The number of days compared.
+    #[serde(skip)]
+    pub(super) days: u32,
+    #[serde(skip)]
+    is_plan: bool,
 }
 
 impl ReconciliationResult {
@@ -432,6 +447,17 @@ impl ReconciliationResult {
             && self.covers_restore != Some(false)
             && self.discarded.is_settled()
             && self.differences.iter().all(|difference| difference.mended)
+    }
+
+    /// Returns whether a run without a decision could still compare or repair something.
+    pub(super) fn needs_another_run(&self) -> bool {
+        self.unread > 0 || (self.is_plan && self.differences.len() > self.lost_payments.len())
+    }
+
+    pub(super) fn set_discarded(&mut self, discarded: DiscardedReport) {
+        // `discarded` is newer, and lists each change.
+        self.unreadable.retain(|item| item != OPEN_CHANGES);
+        self.discarded = discarded;
     }
 }
 
@@ -452,10 +478,9 @@ async fn reconcile_and_recover(
             all = recover_payments(client, days, recovery, &discarded, all).await?;
         }
     }
-    // `discarded` is newer, and lists each change.
-    all.unreadable.retain(|item| item != OPEN_CHANGES);
-    all.discarded = discarded;
+    all.set_discarded(discarded);
     all.paused = fetch_pauses(client).await.ok();
+    all.cluster = fetch_cluster(client).await.ok();
     Ok(all)
 }
 
@@ -490,7 +515,8 @@ pub(super) async fn fetch_reconciliation(
     days: u32,
     plan: bool,
 ) -> Result<ReconciliationResult, CliError> {
-    let (mut all, mut after) = (ReconciliationResult::default(), String::new());
+    let mut all = ReconciliationResult { days, is_plan: plan, ..ReconciliationResult::default() };
+    let mut after = String::new();
     let mut seen = BTreeSet::new();
     let advice = "Check the gateway's status page, then run the command again";
     let mut deadline = Deadline::new("the reconciliation", Duration::from_secs(600), advice);
@@ -536,11 +562,13 @@ fn format_reconciliation(result: &ReconciliationResult, plan: bool) -> String {
         ""
     };
     let lost = format_lost_payments(&result.recoveries, &result.lost_payments) + &result.discarded.format();
-    let steps = if !plan && result.is_settled() { REMAINING_STEP } else { REOPENING_STEPS };
-    let mut paused = result.paused.as_ref().map(|pauses| format_pauses(pauses, steps)).unwrap_or_default();
-    if paused.is_empty() && result.covers_restore.is_some() {
-        // The node failed to list the paused venues, or is too old to do so.
-        paused = format!("\nOnline sales are paused. {steps}");
+    let mut paused = result.paused.as_ref().map(format_pauses).unwrap_or_default();
+    if let Some((pauses, cluster)) = result.paused.as_ref().zip(result.cluster.as_ref()) {
+        paused.push_str(&format_steps(result, pauses, cluster));
+    } else if !paused.is_empty() || result.covers_restore.is_some() {
+        paused.push_str(&format!(
+            "\nOnline sales are paused, but the cluster did not report its state. {FIRST_STEP}"
+        ));
     }
     format!("{}{period}{lost}{paused}", format_differences(result, plan))
 }
@@ -559,12 +587,7 @@ pub(super) fn format_differences(result: &ReconciliationResult, plan: bool) -> S
         silent.push_str(&format!("Connected account not compared completely: {account}\n"));
     }
     for item in unreadable {
-        silent.push_str(&match item.as_str() {
-            OPEN_CHANGES => {
-                "The restore discarded changes. `marquee payments reconcile --plan` lists them.\n".to_owned()
-            }
-            _ => format!("Not compared, review at the gateway: {item}\n"),
-        });
+        silent.push_str(&format!("Not compared, review at the gateway: {item}\n"));
     }
     if !legacy_faults.is_empty() {
         let mut table = Table::new(&["order", "fault", "", "next step"]);
@@ -698,17 +721,14 @@ mod tests {
     }
 
     #[test]
-    fn reopening_is_the_remaining_step_once_the_ledger_matches() {
+    fn no_step_is_guessed_without_the_cluster_status() {
         let venue =
             json!({"venue": 7, "name": "Globe", "lost_since": "2020-03-09T12:00:00Z", "restored": false});
         let list = json!({"venues": [venue], "unreachable_groups": []});
-        for (covers_restore, list) in [(None, list.clone()), (Some(true), list), (Some(true), json!(null))] {
+        for (covers_restore, list) in [(None, list), (Some(true), json!(null))] {
             let paused = serde_json::from_value(list).unwrap();
-            let mut result = ReconciliationResult { covers_restore, paused, ..Default::default() };
-            assert!(format_reconciliation(&result, false).ends_with(REMAINING_STEP));
-            assert!(format_reconciliation(&result, true).ends_with(REOPENING_STEPS));
-            result.unread = 1;
-            assert!(format_reconciliation(&result, false).ends_with(REOPENING_STEPS));
+            let result = ReconciliationResult { covers_restore, paused, ..Default::default() };
+            assert!(format_reconciliation(&result, false).ends_with(FIRST_STEP));
         }
     }
 

@@ -131,9 +131,8 @@ pub(super) async fn reopen_sales(
 async fn check_no_discarded_tickets(app: &App, venue: Option<u32>) -> Result<(), Problem> {
     if has_discarded_tickets(&app.replica, venue).await {
         return Err(Problem::new(kinds::IN_CONFLICT).detail(
-            "The restore discarded bookings whose seats would be sold again, so no sales were reopened. List them \
-             with `marquee cluster conflicts`, and resolve them with `marquee payments reconcile --adopt` or \
-             `--dismiss`.",
+            "The restore discarded bookings whose seats would be sold again, so no sales were reopened. Run \
+             `marquee payments reconcile --plan`, and follow the steps that it prints.",
         ));
     }
     Ok(())

@@ -27,6 +27,7 @@ use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use super::ConnectionArgs;
+use super::printed_commands::ConnectionOptions;
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, account, format_error_chain, load_node_settings};
 use crate::control;
@@ -51,6 +52,7 @@ pub(in crate::cli) struct OperatorClient {
     codes: VecDeque<String>,
     access_token: Option<Zeroizing<String>>,
     unreadable_keys: Option<UnreadableKeys>,
+    pub(in crate::cli) options: ConnectionOptions,
 }
 
 /// A local node whose keys this command cannot read, usually for lack of the storage key. If the node is running,
@@ -185,7 +187,8 @@ impl OperatorClient {
         };
         let http = legacy::Client::builder(TokioExecutor::new()).build(connector(CONNECT_TIMEOUT));
         let codes = asking.codes.iter().cloned().collect();
-        Ok(Self { http, node, local, credentials, codes, access_token, unreadable_keys })
+        let options = ConnectionOptions::new(asking);
+        Ok(Self { http, node, local, credentials, codes, access_token, unreadable_keys, options })
     }
 
     /// Fetches the cluster status, including at most `venues` venues.
@@ -389,6 +392,7 @@ impl OperatorClient {
                 } else {
                     ""
                 };
+                let detail = self.options.complete(&detail);
                 Err(CliError::new(format!("refused ({code}): {title}. {detail}{hint}")))
             }
             Err(_no_problem) => Err(CliError::new(format!("{} responded with status {status}", self.node))),

@@ -1,5 +1,6 @@
 //! `marquee cluster drill`.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use marquee_http::cluster::status_types::{ClusterStatusBody, TakeoverDrillBody};
@@ -95,7 +96,7 @@ fn format_drill(venue: &str, drill: &TakeoverDrillBody) -> String {
             "Both sides sold to test buyers. `marquee cluster conflicts` would list these for --keep or \
          --refund:\n",
         );
-        words.push_str(&conflicts_table(conflicts));
+        words.push_str(&conflicts_table(conflicts, &BTreeMap::new()));
     }
     words + "Passed: both ledgers are consistent, and no seat is sold twice.\n\n"
 }

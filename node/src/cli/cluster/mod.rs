@@ -13,8 +13,10 @@ mod limits;
 mod missing_orders;
 mod online_recovery;
 pub(super) mod paused_sales;
+pub(super) mod printed_commands;
 mod rebalance;
 mod recovery;
+pub(super) mod recovery_steps;
 pub(super) mod reenrollment;
 mod removal;
 pub(super) mod rollback_report;
@@ -272,8 +274,8 @@ pub(super) enum ClusterCommand {
     /// Reopen the online sales that a restore, recovery or promotion has paused. Exits with 1 if a group does not
     /// respond.
     ///
-    /// The seats of lost sales can then be sold again. First run `marquee payments reconcile`, and enter lost till
-    /// sales again.
+    /// The seats of lost sales can then be sold again. First follow the steps that
+    /// `marquee payments reconcile --plan` prints.
     #[command(
         after_help = "Examples:\n  marquee cluster reopen-sales --email ops@example.com\n  marquee cluster reopen-sales \"Globe Theatre\""
     )]
@@ -311,7 +313,7 @@ pub(super) enum ClusterCommand {
     /// when the box office returns, and are lost if it never does. If the box office is reachable,
     /// move the venue instead.
     ///
-    /// Prints a reconciliation report. Online sales stay paused until you run `marquee cluster reopen-sales`.
+    /// Prints a reconciliation report and the next steps. Online sales stay paused until you run `marquee cluster reopen-sales`.
     #[command(
         after_help = "Examples:\n  marquee cluster promote box-office-1 --plan\n  marquee cluster promote \"Globe Theatre\" --to london-1 --accept-loss"
     )]
@@ -344,13 +346,12 @@ pub(super) enum ClusterCommand {
         /// Cancel and refund the order.
         #[arg(long, value_name = "ORDER")]
         refund: Vec<String>,
-        /// For an order that existed before the takeover, discard the box office's changes and keep the
-        /// version of the group that took over.
-        #[arg(long, value_name = "ORDER")]
+        /// Dismiss the box office's changes to an order that existed before the takeover.
+        #[arg(long, visible_alias = "dismiss", value_name = "ORDER")]
         leave: Vec<String>,
-        /// Discard the changes that are listed but not merged, such as till receipts and catalog edits. No order may
+        /// Dismiss the changes that are listed but not merged, such as till receipts and catalog edits. No order may
         /// be in conflict.
-        #[arg(long, requires = "venue")]
+        #[arg(long, visible_alias = "dismiss-rest", requires = "venue")]
         settle: bool,
         /// With --json and no venue, print the open conflicts and discarded changes too, instead of only the takeovers.
         #[arg(long, conflicts_with = "venue")]
@@ -642,7 +643,9 @@ fn print_status_view(
 ) -> Result<ExitCode, CliError> {
     with_client(asking, async |client| {
         let cluster = client.fetch_status(venues).await?;
-        Ok(show(&cluster).print(asking.json))
+        let mut view = show(&cluster);
+        view.words = client.options.complete(&view.words);
+        Ok(view.print(asking.json))
     })
 }
 
@@ -707,15 +710,14 @@ mod tests {
             panic!()
         };
         assert!(keep.is_empty() && refund.is_empty() && leave.is_empty());
-        let line = "conflicts 7 --keep ord_1 --refund ord_2 --refund ord_3 --leave ord_4";
+        let line = "conflicts 7 --keep ord_1 --refund ord_2 --refund ord_3 --leave ord_4 --dismiss ord_5";
         let Ok(ClusterCommand::Conflicts { venue, keep, refund, leave, .. }) = parse_command(line) else {
             panic!()
         };
-        assert_eq!((venue.as_deref(), keep.len(), refund.len(), leave.len()), (Some("7"), 1, 2, 1));
-        assert!(matches!(
-            parse_command("conflicts 7 --settle"),
-            Ok(ClusterCommand::Conflicts { settle: true, .. })
-        ));
+        assert_eq!((venue.as_deref(), keep.len(), refund.len(), leave.len()), (Some("7"), 1, 2, 2));
+        for line in ["conflicts 7 --settle", "conflicts 7 --dismiss-rest"] {
+            assert!(matches!(parse_command(line), Ok(ClusterCommand::Conflicts { settle: true, .. })));
+        }
         assert!(parse_command("conflicts --settle").is_err(), "--settle requires a venue");
     }
 

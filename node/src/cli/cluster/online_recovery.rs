@@ -10,7 +10,8 @@ use serde_json::json;
 
 use super::ConnectionArgs;
 use super::client::OperatorClient;
-use super::recovery::to_strings;
+use super::printed_commands::ConnectionOptions;
+use super::recovery::{AFTER_RECOVERY, to_strings};
 use super::rollback_report::RollbackReport;
 use crate::cli::{CliError, build_runtime, load_settings, output};
 use crate::control;
@@ -59,12 +60,11 @@ pub(super) fn recover(
         }));
     } else if let Some(report) = report {
         let groups = if groups.is_empty() { "none".to_owned() } else { groups.join(", ") };
-        output::text(&format!(
-            "\nThe lost nodes are removed. Repaired groups: {groups}.\n\nNext steps:\n  \
-             marquee cluster status   (reports a venue that an interrupted move left in the wrong group)\n  \
-             marquee cluster token …   (for each replacement node)\n"
-        ));
-        output::text(&report.to_text());
+        let text = format!(
+            "\nThe lost nodes are removed. Repaired groups: {groups}.\n{}\n{AFTER_RECOVERY}",
+            report.to_text()
+        );
+        output::text(&ConnectionOptions::new(&ConnectionArgs::local(config)).complete(&text));
     } else {
         output::text("\nNothing was changed. If these nodes are shut down for good, add --accept-loss.\n");
     }
@@ -98,12 +98,12 @@ fn print_plan(plan: &RecoveryPlan) {
     }
     for group in &plan.to_promote {
         output::line(&format!(
-            "  {group} is a solo group and stays unavailable. Use `marquee cluster promote` for its venues."
+            "  {group} is a solo group and stays unavailable. Afterward, the cluster status shows how to take over its venues."
         ));
     }
     for group in &plan.missing {
         output::line(&format!(
-            "  {group} has no usable replica and stays unavailable. Restore a backup, or use `marquee cluster write-off`."
+            "  {group} has no usable replica and stays unavailable. Restore a backup, or give it up with `marquee cluster write-off {group} --accept-loss`."
         ));
     }
     output::line("  Groups that have a quorum keep selling and lose nothing.");

@@ -13,9 +13,15 @@ use marquee_state::rollback;
 use marquee_state::secret_files::SecretFiles;
 use serde::Serialize;
 
-use super::paused_sales::REOPENING_STEPS;
+use super::ConnectionArgs;
+use super::printed_commands::{ConnectionOptions, shell_quote};
+use super::recovery_steps::FIRST_STEP;
 use crate::cli::{CliError, load_settings, output};
 use crate::node::store_options;
+
+/// The advice that follows the steps for paused sales.
+pub(super) const AFTER_RECOVERY: &str = "Afterward, run `marquee cluster token` for each replacement node. \
+    `marquee cluster status` reports any venue that an interrupted move left in the wrong group.\n";
 
 /// JSON output, for both a recovery and its preview.
 #[derive(Serialize)]
@@ -137,15 +143,13 @@ fn format_recovery(summary: &RecoveryOutput, stranded: &[StrandedGroup], config:
         .map(|stranded| format!("{} up to entry {}", stranded.group, stranded.index))
         .collect();
     let entries = entries.join(", ");
-    let config = config.display();
     if *recovered {
-        return format!(
+        return ConnectionOptions::new(&ConnectionArgs::local(config)).complete(&format!(
             "{node} continues alone with {groups}. Permanently locked out: {lost}.{offices}{missing}\n\nNext steps:\n  \
-             marquee serve --config {config}\n  \
-             marquee cluster status   (reports a venue that an interrupted move left in the wrong group)\n  \
-             marquee cluster token …   (for each replacement node)\n\n{REOPENING_STEPS}\n\
-             If you recover a lost node's disk, `marquee cluster missing` lists the sales that only it has.\n"
-        );
+             1. Start the node with its service, or with `marquee serve --config {}`.\n  2. {FIRST_STEP}\n{AFTER_RECOVERY}\
+             If you recover a lost node's disk, `marquee cluster missing` lists the sales that only it has.\n",
+            shell_quote(&config.display().to_string())
+        ));
     }
     format!(
         "Nothing was changed. With --accept-loss, {node} continues alone with {entries}. Data held only \

@@ -269,7 +269,8 @@ fn print_report(report: &Report) {
         ),
     };
     output::text(&format!(
-        "\nNext steps:\n  Start the box office.\n  marquee cluster conflicts   (on a full node)\n  {last_step}\n"
+        "\nNext steps:\n  1. Start the box office.\n  2. On a full node, run `marquee payments reconcile --plan --config \
+         /etc/marquee/node.toml`, and follow the steps that it prints.\n  3. {last_step}\n"
     ));
 }
 

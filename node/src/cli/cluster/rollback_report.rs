@@ -1,4 +1,4 @@
-//! The report that follows every rollback: the paused venues, and the differences from the payment gateway.
+//! The report that follows every rollback: the paused venues, the differences from the payment gateway, and the next steps.
 //!
 //! It changes nothing, and it never fails the command that caused the rollback.
 
@@ -10,18 +10,20 @@ use jiff::Timestamp;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::replica::Replica;
 use marquee_http::cluster::paused_sales::SalesPausesBody;
+use marquee_http::cluster::status_types::ClusterStatusBody;
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::ConnectionArgs;
 use super::client::OperatorClient;
-use super::paused_sales::{REMAINING_STEP, REOPENING_STEPS, fetch_pauses, format_pauses};
+use super::paused_sales::{fetch_pauses, format_pauses};
+use super::printed_commands::ConnectionOptions;
+use super::recovery_steps::{FIRST_STEP, days_since_loss, fetch_cluster, format_steps};
+use crate::cli::discarded::DiscardedReport;
 use crate::cli::lost_payments::format_lost_payments;
-use crate::cli::payments::{ReconciliationResult, fetch_reconciliation, format_differences};
+use crate::cli::payments::{DAYS_MAX, ReconciliationResult, fetch_reconciliation, format_differences};
 use crate::cli::{CliError, output};
 
-/// The longest period that a reconciliation can compare.
-const DAYS_MAX: u32 = 30;
 /// The deadline for the whole report.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long the report waits for groups that are still electing a leader.
@@ -36,6 +38,8 @@ pub(super) struct RollbackReport {
     reconciliation: Option<ReconciliationResult>,
     /// The reason why there is no reconciliation.
     error: Option<String>,
+    #[serde(skip)]
+    cluster: ClusterStatusBody,
 }
 
 impl RollbackReport {
@@ -51,34 +55,23 @@ impl RollbackReport {
     }
 
     pub(super) fn to_text(&self) -> String {
-        self.format(REOPENING_STEPS)
-    }
-
-    /// Omits the reconciliation from the steps if it has nothing to do. A lost box office takes no further payments.
-    pub(super) fn to_text_after_removal(&self) -> String {
-        let is_match = |result: &ReconciliationResult| result.is_settled() && result.lost_payments.is_empty();
-        self.format(if self.reconciliation.as_ref().is_some_and(is_match) {
-            REMAINING_STEP
-        } else {
-            REOPENING_STEPS
-        })
-    }
-
-    fn format(&self, steps: &str) -> String {
-        let mut text = "\nReconciliation report (`marquee payments reconcile --plan`):\n".to_owned();
+        let mut text = "\nReconciliation report:\n".to_owned();
         if let Some(result) = &self.reconciliation {
             text.push_str(&format_differences(result, true));
             text.push_str(&format_lost_payments(&[], &result.lost_payments));
+            text.push_str(&result.discarded.format());
         }
         if let Some(error) = &self.error {
-            text.push_str(&format!(
-                "The comparison with the gateway failed: {error}\nRun that command later.\n"
-            ));
+            text.push_str(&format!("The comparison with the gateway failed: {error}\n"));
         }
         if days_since_loss(&self.paused, Timestamp::now()).is_some_and(|days| days > DAYS_MAX) {
             text.push_str(&format!("Review payments that are older than {DAYS_MAX} days at the gateway.\n"));
         }
-        text + &format_pauses(&self.paused, steps)
+        text.push_str(&format_pauses(&self.paused));
+        match &self.reconciliation {
+            Some(result) => text + &format_steps(result, &self.paused, &self.cluster),
+            None => text + FIRST_STEP,
+        }
     }
 
     async fn fill(&mut self, client: &mut OperatorClient) -> Result<(), CliError> {
@@ -89,7 +82,10 @@ impl RollbackReport {
             self.paused = fetch_pauses(client).await?;
         }
         let days = days_since_loss(&self.paused, Timestamp::now()).unwrap_or(DAYS_MAX).min(DAYS_MAX);
-        self.reconciliation = Some(fetch_reconciliation(client, days, true).await?);
+        self.cluster = fetch_cluster(client).await?;
+        let mut result = fetch_reconciliation(client, days, true).await?;
+        result.set_discarded(DiscardedReport::list_open(client).await?);
+        self.reconciliation = Some(result);
         Ok(())
     }
 }
@@ -110,7 +106,8 @@ pub(in crate::cli) async fn log_after_start(config: &Path, context: Weak<NodeCon
             return;
         }
     }
-    let mut report = match OperatorClient::new(&ConnectionArgs::local(config)) {
+    let connection = ConnectionArgs::local(config);
+    let mut report = match OperatorClient::new(&connection) {
         Ok(mut client) => RollbackReport::fetch(&mut client).await,
         Err(error) => RollbackReport { error: Some(error.words), ..RollbackReport::default() },
     };
@@ -118,13 +115,8 @@ pub(in crate::cli) async fn log_after_start(config: &Path, context: Weak<NodeCon
     for payment in report.reconciliation.iter_mut().flat_map(|result| &mut result.lost_payments) {
         payment.buyer = Some("(not logged)".to_owned());
     }
-    tracing::warn!("online sales are paused after a rollback{}", output::escape(&report.to_text()));
-}
-
-/// Returns the number of days that reach back to the oldest loss, or `None` if no venue is paused.
-fn days_since_loss(pauses: &SalesPausesBody, now: Timestamp) -> Option<u32> {
-    let oldest = pauses.venues.iter().filter_map(|pause| pause.lost_since.parse::<Timestamp>().ok()).min()?;
-    Some(u32::try_from(now.duration_since(oldest).as_hours() / 24).unwrap_or(0) + 1)
+    let text = ConnectionOptions::new(&connection).complete(&report.to_text());
+    tracing::warn!("online sales are paused after a rollback{}", output::escape(&text));
 }
 
 #[cfg(test)]
@@ -140,17 +132,10 @@ mod tests {
     }
 
     #[test]
-    fn comparison_reaches_back_to_the_oldest_loss() {
-        for (now, days) in [("2020-03-10T13:00:00Z", 10), ("2020-01-01T00:00:00Z", 1)] {
-            assert_eq!(days_since_loss(&pauses(), now.parse().unwrap()), Some(days));
-        }
-    }
-
-    #[test]
     fn paused_venues_are_listed_although_the_gateway_is_down() {
         let error = Some("no route".to_owned());
-        let text = RollbackReport { paused: pauses(), reconciliation: None, error }.to_text();
-        for expected in ["failed: no route", "older than 30 days", "7  Globe", "reopen-sales"] {
+        let text = RollbackReport { paused: pauses(), error, ..RollbackReport::default() }.to_text();
+        for expected in ["failed: no route", "older than 30 days", "7  Globe", "reconcile --plan"] {
             assert!(text.contains(expected), "{text}");
         }
     }

@@ -1,6 +1,6 @@
 //! `marquee cluster promote` and `marquee cluster conflicts`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::changes::format_change;
 use super::client::OperatorClient;
 use super::encode_path_segment;
-use super::paused_sales::REOPENING_STEPS;
+use super::recovery_steps::{FIRST_STEP, decision_word};
 use super::rollback_report::RollbackReport;
 use super::table::Table;
 use crate::cli::deadline::Deadline;
@@ -64,13 +64,11 @@ pub(super) async fn promote(
         let takeovers = await_takeovers(client, &cluster.takeovers, started);
         if tokio::time::timeout(TAKEOVER_WAIT, takeovers).await.is_ok() {
             let report = RollbackReport::fetch(client).await;
-            print_text(json, &report.to_text());
+            print_text(json, &client.options.complete(&report.to_text()));
             result["report"] = json!(report);
         } else {
-            output::notice(&format!(
-                "The takeover continues in the background. Wait until it ends.\n{}",
-                REOPENING_STEPS.trim_end()
-            ));
+            let text = format!("The takeover continues in the background. Wait until it ends.\n{FIRST_STEP}");
+            output::notice(client.options.complete(&text).trim_end());
         }
     }
     if json {
@@ -146,10 +144,11 @@ pub(super) async fn resolve_conflicts(
                 }
             }
             let told = fetch_all_conflicts(client, venue).await?;
-            (format_conflicts(&told), json!(told), told.takeover.is_none())
+            let text = format_conflicts(&told, &fetch_titles(client, &told.conflicts).await);
+            (text, json!(told), told.takeover.is_none())
         }
     };
-    print(json, &words, &value);
+    print(json, &client.options.complete(&words), &value);
     Ok(if is_settled { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -162,13 +161,17 @@ async fn print_unresolved(client: &mut OperatorClient, json: bool) -> Result<Exi
         let mut list = fetch_all_conflicts(client, &takeover.venue.to_string()).await?;
         list.conflicts.retain(|conflict| conflict.end.is_none());
         if !list.conflicts.is_empty() || !list.changes.is_empty() {
-            text.push_str(&format!("\n{}", format_conflicts(&list)));
+            let titles = fetch_titles(client, &list.conflicts).await;
+            text.push_str(&format!("\n{}", format_conflicts(&list, &titles)));
         }
         venues.push(list);
     }
     let discarded = DiscardedReport::list_open(client).await?;
     text.push_str(&discarded.format());
-    print(json, &text, &json!({ "venues": venues, "discarded": discarded }));
+    if discarded.has_open_changes() {
+        text.push_str(FIRST_STEP);
+    }
+    print(json, &client.options.complete(&text), &json!({ "venues": venues, "discarded": discarded }));
     Ok(if takeovers.is_empty() && !discarded.has_open_changes() {
         ExitCode::SUCCESS
     } else {
@@ -186,6 +189,19 @@ async fn fetch_all_conflicts(client: &mut OperatorClient, venue: &str) -> Result
         told.next = more.next;
     }
     Ok(told)
+}
+
+/// Returns the title and local start time of each conflict's performance that the catalog has, by id.
+async fn fetch_titles(client: &mut OperatorClient, conflicts: &[ConflictBody]) -> BTreeMap<String, String> {
+    let mut titles = BTreeMap::new();
+    for id in conflicts.iter().map(|conflict| &conflict.performance).collect::<BTreeSet<_>>() {
+        let path = format!("/v1/performances/{}", encode_path_segment(id));
+        let body: Value = client.request_json("GET", &path, None).await.unwrap_or_default();
+        if let Some((title, start)) = body["event"]["title"].as_str().zip(body["local_starts_at"].as_str()) {
+            titles.insert(id.clone(), format!("{title}, {}", start.replace('T', " ")));
+        }
+    }
+    titles
 }
 
 fn print(json: bool, words: &str, value: &Value) {
@@ -217,9 +233,9 @@ fn format_takeovers(takeovers: &[TakeoverBody]) -> String {
     table.render()
 }
 
-fn format_conflicts(told: &ConflictsBody) -> String {
+fn format_conflicts(told: &ConflictsBody, titles: &BTreeMap<String, String>) -> String {
     let Some(takeover) = &told.takeover else {
-        return "The venue was not taken over from a box office, or all of its conflicts are resolved.\n"
+        return "The venue has no open conflicts. Run `marquee payments reconcile`, which prints any remaining steps.\n"
             .to_owned();
     };
     let TakeoverBody { venue, name, from, to, base_at, state, .. } = takeover;
@@ -233,35 +249,68 @@ fn format_conflicts(told: &ConflictsBody) -> String {
             return format!("{from} made no sales for {name} after {since}.\n");
         }
         _listed if told.conflicts.is_empty() => format!("No order of {name} needs a decision.\n"),
-        _listed => format!("Sales by {from} for {name} after {since}:\n{}", conflicts_table(&told.conflicts)),
+        _listed => {
+            format!("Sales by {from} for {name} after {since}:\n{}", conflicts_table(&told.conflicts, titles))
+        }
     };
-    if told.conflicts.iter().any(|conflict| conflict.end.is_none() && conflict.verdict.is_none()) {
-        words.push_str("Resolve each with --keep ORDER, --refund ORDER or --leave ORDER.\n");
-    }
     for change in &told.changes {
         let CatalogChange { kind, id, name, updated_at } = change;
         words.push_str(&format!(
             "Changed at the box office at {updated_at}, but not in {to}: {kind} {id} {name}\n"
         ));
     }
-    if !told.changes.is_empty() {
-        words.push_str(&format!(
-            "Repeat these changes if needed, but not the sales and returns on the receipts, which are merged as orders.\n\
-             Then discard them with `marquee cluster conflicts {venue} --settle`.\n"
-        ));
-    }
-    words
+    words + &format_decisions(told, *venue)
 }
 
-pub(super) fn conflicts_table(conflicts: &[ConflictBody]) -> String {
-    let mut table =
-        Table::new(&["order", "placed", "buyer", "money#", "status", "seats at new owner", "resolution"]);
+/// Prints the usual decision for each order that needs one, or else the command that ends the takeover.
+fn format_decisions(told: &ConflictsBody, venue: u32) -> String {
+    let command = format!("marquee cluster conflicts {venue}");
+    let open: Vec<_> = told.conflicts.iter().filter(|conflict| conflict.end.is_none()).collect();
+    let mut text = String::new();
+    for ConflictBody { order, origin, status, refunding, objection, .. } in
+        open.iter().filter(|open| open.verdict.is_none())
+    {
+        if origin == "changed" {
+            text.push_str(&format!("Repeat its change if needed, then run `{command} --dismiss {order}`.\n"));
+        } else if objection.is_some() && status != "booked" && *refunding > 0 {
+            text.push_str(&format!("Repay its buyer yourself, then run `{command} --dismiss {order}`.\n"));
+        } else if objection.is_some() {
+            text.push_str(&format!("Free its seats to keep it, or run `{command} --refund {order}`.\n"));
+        }
+    }
+    if !open.is_empty() {
+        text + &format!(
+            "Orders that are still being paid or merged need no decision. Check them with `{command}`.\n"
+        )
+    } else if told.changes.is_empty() {
+        format!("The takeover is ending. Check it with `{command}`.\n")
+    } else {
+        format!(
+            "Repeat these changes if needed, but not the sales and returns on the receipts, which are merged as orders.\n\
+             Then run `{command} --dismiss-rest`.\n"
+        )
+    }
+}
+
+/// A performance that `titles` lacks is shown by its id.
+pub(super) fn conflicts_table(conflicts: &[ConflictBody], titles: &BTreeMap<String, String>) -> String {
+    let mut table = Table::new(&[
+        "order",
+        "performance",
+        "placed",
+        "buyer",
+        "total#",
+        "status",
+        "seats at new owner",
+        "resolution",
+    ]);
     for conflict in conflicts {
         table.add_row([
             conflict.order.clone(),
+            titles.get(&conflict.performance).unwrap_or(&conflict.performance).clone(),
             conflict.placed_at.clone(),
             format_buyer(conflict),
-            format_money(conflict.captured, &conflict.currency),
+            format_money(conflict.total, &conflict.currency),
             conflict.status.clone(),
             format_seats(conflict),
             format_resolution(conflict),
@@ -288,6 +337,8 @@ fn format_buyer(conflict: &ConflictBody) -> String {
 fn format_seats(conflict: &ConflictBody) -> String {
     let places = conflict.places.iter().map(|place| match &place.order {
         Some(order) => format!("{}: {} by {order}", place.place, place.there),
+        // The merge protects the free seats of a waiting order by killing them.
+        None if place.there == "killed" => format!("{}: not on sale", place.place),
         None => format!("{}: {}", place.place, place.there),
     });
     let places: Vec<_> = places.collect();
@@ -295,8 +346,8 @@ fn format_seats(conflict: &ConflictBody) -> String {
 }
 
 fn format_resolution(conflict: &ConflictBody) -> String {
-    match (&conflict.end, &conflict.verdict, &conflict.objection) {
-        (Some(end), _, _) => end.clone(),
+    match (&conflict.end, conflict.verdict.as_deref().map(decision_word), &conflict.objection) {
+        (Some(end), _, _) => decision_word(end),
         (None, Some(verdict), _) if conflict.refunding > 0 => {
             format!(
                 "{verdict}, in progress; {} still owed",
@@ -382,6 +433,8 @@ mod tests {
 
     #[test]
     fn conflict_output_shows_who_holds_the_seats() {
+        let titles = BTreeMap::from([("prf_1".to_owned(), "Hamlet, 2026-12-06 19:30:00".to_owned())]);
+        let format_conflicts = |list: &ConflictsBody| format_conflicts(list, &titles);
         let unheard =
             ConflictsBody { takeover: Some(sample_takeover("unheard", None)), ..ConflictsBody::default() };
         assert_eq!(
@@ -401,7 +454,8 @@ mod tests {
             email: "ada@example.com".to_owned(),
             name: "Ada".to_owned(),
             currency: "USD".to_owned(),
-            captured: 4_500,
+            performance: "prf_1".to_owned(),
+            total: 4_500,
             places: vec![place],
             ..ConflictBody::default()
         };
@@ -416,9 +470,12 @@ mod tests {
         assert!(words.contains("Ada <ada@example.com>  45.00 USD  booked"), "{words}");
         assert!(words.contains("Stalls, row C, seat 12: booked by ord_2  undecided\n"), "{words}");
         assert!(words.contains("–                                        kept\n"), "{words}");
-        assert!(words.contains("--keep ORDER"), "{words}");
-        told.conflicts.remove(0);
-        assert!(!format_conflicts(&told).contains("--keep"));
+        assert!(words.contains("ord_1  Hamlet, 2026-12-06 19:30:00"), "{words}");
+        assert!(!words.contains("--refund"), "the order can still be merged: {words}");
+        told.conflicts[0].objection = Some("1 of the seats are taken".to_owned());
+        assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --refund ord_1`"));
+        told.conflicts[0].origin = "changed".to_owned();
+        assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --dismiss ord_1`"));
         told.conflicts.clear();
         assert!(format_conflicts(&told).starts_with("g3 made no sales for Globe"));
         told.changes.push(CatalogChange {
@@ -429,6 +486,6 @@ mod tests {
         });
         let words = format_conflicts(&told);
         assert!(words.contains("at 2026-12-05T19:31:00Z, but not in g2: hall hal_1 Main\n"), "{words}");
-        assert!(words.ends_with("`marquee cluster conflicts 7 --settle`.\n"), "{words}");
+        assert!(words.ends_with("`marquee cluster conflicts 7 --dismiss-rest`.\n"), "{words}");
     }
 }

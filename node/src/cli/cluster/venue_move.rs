@@ -10,7 +10,7 @@ use serde_json::json;
 use super::changes::format_change;
 use super::client::OperatorClient;
 use super::encode_path_segment;
-use super::paused_sales::REOPENING_STEPS;
+use super::recovery_steps::FIRST_STEP;
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, output};
 
@@ -74,7 +74,7 @@ async fn move_venue(
                 deadline.check(status.rows_sent, "the takeover has not finished")?;
                 continue;
             }
-            output::text(if is_takeover { REOPENING_STEPS } else { &text });
+            output::text(&client.options.complete(if is_takeover { FIRST_STEP } else { &text }));
             return Ok(exit_code);
         }
         let text = format_progress(&status);

@@ -159,8 +159,10 @@ async fn run_plan(
     } else {
         output::text(&format_change(&ChangePlanBody { warnings, ..ChangePlanBody::default() }));
         output::line(&format!("{} is removed. If its machine still runs, disable the service.", plan.node));
-        output::text(&report.map(|report| report.to_text_after_removal()).unwrap_or_default());
-        output::text(&plan.replacement_advice().unwrap_or_default());
+        let report = report.map(|report| report.to_text()).unwrap_or_default();
+        output::text(
+            &runner.client.options.complete(&(report + &plan.replacement_advice().unwrap_or_default())),
+        );
     }
     Ok(ExitCode::SUCCESS)
 }
