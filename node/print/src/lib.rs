@@ -30,6 +30,7 @@ mod text_cache;
 mod text_run;
 pub mod ticket;
 pub mod typeface;
+mod zlib;
 #[doc(hidden)]
 pub use crate::compat::*;
 

@@ -1,11 +1,10 @@
-//! Compresses the streams of a finished PDF at the fastest level.
+//! Compresses the streams of a finished PDF at a fast level.
 //!
 //! `krilla` has a fixed compression level, at which the paths of QR codes take a third of a ticket's rendering time.
 
 use std::io::Write as _;
 
-use flate2::Compression;
-use flate2::write::ZlibEncoder;
+use super::zlib;
 
 const LENGTH_KEY: &str = "<</Length ";
 /// Smaller streams, such as the character maps of a ticket, do not repay the cost of a compressor.
@@ -49,9 +48,7 @@ fn compress_object(object: &[u8]) -> Option<Vec<u8>> {
         return None;
     }
     let (plain, end) = lines.next()?.strip_prefix(b"stream\n")?.split_at_checked(length.parse().ok()?)?;
-    let mut encoder = ZlibEncoder::new(Vec::with_capacity(plain.len() / 2), Compression::fast());
-    encoder.write_all(plain).ok()?;
-    let compressed = encoder.finish().ok()?;
+    let compressed = zlib::compress(plain).ok()?;
     let head = format!("{id}\n{LENGTH_KEY}{}/Filter/FlateDecode{other_keys}\nstream\n", compressed.len());
     Some([head.as_bytes(), compressed.as_slice(), end].concat())
 }

@@ -3,16 +3,15 @@
 //! The `qrcode` crate scores the eight masks module by module, which takes longer than any other step of
 //! printing a ticket. This module applies the same penalty rules (ISO/IEC 18004) to a whole row at a time.
 
-use std::io::{self, Write as _};
+use std::io;
 use std::sync::{LazyLock, OnceLock};
 
-use flate2::write::ZlibEncoder;
-use flate2::{Compression, Crc};
+use flate2::Crc;
 use qrcode::canvas::{Canvas, MaskPattern};
 use qrcode::{Color, EcLevel, bits, ec};
 
-use super::PrintError;
 use super::text_cache::TextCache;
+use super::{PrintError, zlib};
 
 const MASKS: [MaskPattern; 8] = [
     MaskPattern::Checkerboard,
@@ -226,13 +225,10 @@ impl QrMatrix {
 
 /// Encodes a square black and white image of `side` pixels.
 fn encode_png(scanlines: &[u8], side: usize) -> io::Result<Vec<u8>> {
-    // The encoder clears its whole output buffer for each write, so it gets only one.
-    let mut pixels = ZlibEncoder::new(Vec::new(), Compression::fast());
-    pixels.write_all(scanlines)?;
     let size = (side as u32).to_be_bytes();
     let header = [&size[..], &size, &PNG_BLACK_AND_WHITE].concat();
     let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
-    for (kind, data) in [(b"IHDR", header), (b"IDAT", pixels.finish()?), (b"IEND", Vec::new())] {
+    for (kind, data) in [(b"IHDR", header), (b"IDAT", zlib::compress(scanlines)?), (b"IEND", Vec::new())] {
         let chunk = [&kind[..], &data].concat();
         let mut checksum = Crc::new();
         checksum.update(&chunk);
