@@ -22,11 +22,13 @@ pub(super) const PAGE_BYTES_MAX: u64 = 131_072;
 /// Each of Zstandard's two match tables has 2^13 entries. The default tables are several times as large: their cache
 /// misses almost double the time for a page, and they save only 0.2 % of its size.
 const ZSTD_TABLE_LOG: u32 = 13;
+/// Level 1 uses only fixed Huffman codes, which makes JSON much larger.
+pub(super) const FAST_GZIP: Compression = Compression::new(2);
 /// The header of RFC 1952: deflate, no flags, no timestamp, no level hint, unknown operating system.
 const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
 
 thread_local! {
-    static JSON_GZIP: RefCell<Compress> = RefCell::new(Compress::new(Compression::fast(), false));
+    static JSON_GZIP: RefCell<Compress> = RefCell::new(Compress::new(FAST_GZIP, false));
     static PAGE_GZIP: RefCell<Compress> = RefCell::new(Compress::new(Compression::new(4), false));
     // The default level makes a page a tenth larger than gzip's default level does, in a fifth of the time.
     static PAGE_ZSTD: RefCell<zstd::bulk::Compressor<'static>> = RefCell::new(new_zstd_compressor());

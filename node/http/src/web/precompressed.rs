@@ -12,7 +12,7 @@ use tokio::sync::OnceCell;
 
 use crate::extract::{ETag, IfNoneMatch};
 use crate::problem::Problem;
-use crate::web::compression::{Encoder, PAGE_BYTES_MAX};
+use crate::web::compression::{Encoder, FAST_GZIP, PAGE_BYTES_MAX};
 use crate::web::content_encoding::accepts_encoding;
 
 /// A response body with its `ETag` and lazily compressed copies.
@@ -28,9 +28,9 @@ pub(crate) struct CachedBody {
 }
 
 impl CachedBody {
-    /// Wraps a JSON document that may have megabytes, and so is compressed at the fastest level.
+    /// Wraps a JSON document that may have megabytes, and so is compressed at a fast level.
     pub(crate) const fn new(tag: ETag, json: Bytes) -> Self {
-        let (content_type, level) = ("application/json", Compression::fast());
+        let (content_type, level) = ("application/json", FAST_GZIP);
         Self { tag, content_type, plain: json, level, gzip: OnceCell::const_new(), zstd: None, said: None }
     }
 
