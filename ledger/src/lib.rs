@@ -105,6 +105,7 @@ pub mod office;
 pub mod on_sales;
 pub mod order;
 pub mod order_extension;
+mod order_head;
 mod order_kind;
 mod order_progress;
 pub mod order_rows;

@@ -198,6 +198,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::OrderList(_)
             | ExtendedQuery::OrderRecords(_)
             | ExtendedQuery::OfficeMembers(_)
+            | ExtendedQuery::OrderedPerformances(_)
             | ExtendedQuery::OrderPayments(_)
             | ExtendedQuery::PhoneOrder(_)
             | ExtendedQuery::ObserveGroup(_)

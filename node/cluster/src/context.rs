@@ -36,7 +36,7 @@ use super::queries::accounts::{
     AccountByEmail, AccountById, AccountOrdersQuery, AccountReviewsQuery, EventListsQuery, FollowsQuery,
 };
 use super::queries::extended::ExtendedQuery;
-use super::queries::orders::OrdersByIdQuery;
+use super::queries::orders::{OrderedPerformancesQuery, OrdersByIdQuery};
 use super::queries::venues::VenueStateQuery;
 use super::queries::{Found, Query, ReadQuery, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
@@ -667,6 +667,32 @@ impl NodeContext {
         all.orders.sort_by_key(|(order, _)| std::cmp::Reverse(order.id));
         all.unavailable.sort_by_key(|id| std::cmp::Reverse(*id));
         all
+    }
+
+    /// Fetches the event and performance of those orders that have seats. The result has an element for each group,
+    /// which is `None` if the group does not respond within `wait`.
+    #[compile_once]
+    pub async fn ordered_performances(
+        &self,
+        here: GroupId,
+        ids: &[OrderId],
+        wait: Duration,
+    ) -> Vec<Option<Vec<(EventId, PerformanceId)>>> {
+        let asked = self.split_by_group(here, ids).into_values().map(|ids| async move {
+            let venue = Partition::Venue(ids.first()?.partition());
+            let read = async {
+                let query = OrderedPerformancesQuery(ids.clone());
+                if let Ok(found) = self.query_extended(here, venue, query).await {
+                    return Some(found);
+                }
+                // A leader of an older version lacks the query.
+                let mut orders = self.orders(here, &ids).await.ok()?;
+                orders.retain(|(order, _link)| order.status.has_seats());
+                Some(orders.iter().map(|(order, _link)| (order.event, order.performance)).collect::<Vec<_>>())
+            };
+            tokio::time::timeout(wait, read).await.ok()?
+        });
+        join_all(asked).await
     }
 
     /// Fetches orders, newest first, each from the group that owns it. Unknown ids are skipped.

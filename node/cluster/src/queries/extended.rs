@@ -99,6 +99,7 @@ extended_queries! {
     Subscriber(super::packages::IndexedSubscriber),
     SeriesBarcodes(super::packages::SeriesBarcodesQuery),
     CodePage(super::promo_codes::IndexedCodePage),
+    OrderedPerformances(super::orders::OrderedPerformancesQuery),
     OrderPayments(super::orders::OrderPaymentsQuery),
     PhoneOrder(super::phone_orders::PhoneOrderQuery),
     RetainedData(super::erasure::RetainedDataQuery),

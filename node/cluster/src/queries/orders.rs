@@ -2,7 +2,7 @@
 
 use marquee_ledger::commerce::Payment;
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::{Order, OrderId, PerformanceId, TicketId};
+use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
 use serde::{Deserialize, Serialize};
 
 use super::{ReadQuery, distinct_venues};
@@ -30,6 +30,24 @@ impl ReadQuery for OrdersByIdQuery {
             Ok((order, receipt))
         };
         ledger.orders(&self.0)?.into_iter().map(prove).collect()
+    }
+}
+
+/// Fetches the event and performance of those orders that have seats. It is much cheaper than an [`OrdersByIdQuery`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct OrderedPerformancesQuery(pub(crate) Vec<OrderId>);
+
+impl ReadQuery for OrderedPerformancesQuery {
+    type Answer = Vec<(EventId, PerformanceId)>;
+
+    fn sold(&self) -> Vec<u32> {
+        distinct_venues(self.0.iter().map(|order| order.partition()))
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let found = self.0.into_iter().filter_map(|id| ledger.ordered_performance(id).transpose());
+        Ok(found.collect::<Result<Vec<_>, _>>()?)
     }
 }
 
