@@ -14,7 +14,7 @@
 //! | [`use_cases`], [`feed`] | serve searches, suggestions and the recommendation feed |
 //! | [`documents`] | builds the documents for events, venues and performers |
 //! | [`indexer`] | keeps the index in sync with the catalog |
-//! | [`nearby`] | caches feed candidates by location |
+//! | [`nearby`] | caches feed candidates by location and preferences |
 //! | [`themed_lists`] | builds themed lists of nearby events |
 //! | [`recommendations`] | builds personalized recommendations |
 //! | [`help`] | lists the help articles |
@@ -49,7 +49,7 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, watch};
 
-use self::nearby::{GridCell, NearbyCache};
+use self::nearby::{GridCell, NearbyCache, Preferences};
 use self::themed_lists::ThemedLists;
 
 /// The memory that the index writer fills before flushing.
@@ -244,8 +244,8 @@ impl SearchService {
         self.zones.get_with(cell, nearest)
     }
 
-    /// Returns the candidates for a recommendation feed. If only the location is known, the result is cached
-    /// per grid cell, and distances are measured from the cell's center.
+    /// Returns the candidates for a recommendation feed. The result is cached per grid cell and
+    /// preferences, and distances are measured from the cell's center.
     ///
     /// # Errors
     /// [`SearchError`].
@@ -254,9 +254,9 @@ impl SearchService {
         self: &Arc<Self>,
         mut interests: Interests,
     ) -> Result<Arc<Vec<Candidate>>, Arc<SearchError>> {
-        let is_plain = interests.has_no_preferences();
+        let preferences = Preferences::from(interests.clone());
         let spot = interests.near.and_then(|near| GridCell::containing(near, interests.radius_km));
-        if is_plain && let Some(spot) = spot {
+        if let Some(spot) = spot {
             interests.near = Some(spot.middle);
             interests.radius_km = spot.radius_km;
         }
@@ -265,10 +265,7 @@ impl SearchService {
             let found = self.run_search(move |index| index.feed_candidates(&interests, None)).await;
             found.ok_or(SearchError::Stopping)?.map_err(SearchError::Index)
         };
-        match is_plain {
-            true => self.nearby.get_or_find(spot, limit, commits, find).await,
-            false => find.await.map(Arc::new).map_err(Arc::new),
-        }
+        self.nearby.get_or_find_for(preferences, spot, limit, commits, find).await
     }
 
     /// Runs a search on a blocking thread. Returns `None` if the node is shutting down.

@@ -1,16 +1,17 @@
-//! A cache of feed candidates by location, for visitors with no known interests.
+//! A cache of feed candidates by location and preferences.
 //!
-//! Scoring everything within an hour's drive of a big city takes milliseconds, and most visitors from that
+//! Scoring everything within an hour's drive of a big city takes milliseconds, and many visitors from that
 //! city make the same query. Locations are therefore grouped into grid cells that are small compared with the
 //! radius. A cell's result is cached until an event within its range is indexed. Ranking uses the cell's
 //! center, but displayed distances and the radius filter use the visitor's exact location.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use marquee_search::feed::Candidate;
+use marquee_search::document::Kind;
+use marquee_search::feed::{Candidate, Interests};
 use marquee_search::places::Point;
 use moka::future::Cache;
 use parking_lot::RwLock;
@@ -77,10 +78,27 @@ impl GridCell {
     }
 }
 
-/// The cache key: the cell, the result limit and the last relevant commit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+/// The parts of [`Interests`] that come from follows and bookings.
+#[derive(Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Preferences {
+    kinds: BTreeSet<Kind>,
+    genres: Vec<String>,
+    people: Vec<String>,
+    venues: Vec<u128>,
+}
+
+impl From<Interests> for Preferences {
+    fn from(interests: Interests) -> Self {
+        let Interests { kinds, genres, people, venues, near: _, radius_km: _, from: _, limit: _ } = interests;
+        Self { kinds, genres, people, venues }
+    }
+}
+
+/// The cache key: the cell, the preferences, the result limit and the last relevant commit.
+#[derive(Debug, PartialEq, Eq, Hash)]
 struct CacheKey {
     cell: Option<(i32, i32, u32)>,
+    preferences: Preferences,
     limit: usize,
     as_of: u64,
 }
@@ -88,8 +106,10 @@ struct CacheKey {
 impl Default for NearbyCache {
     fn default() -> Self {
         let known = Cache::builder()
-            .weigher(|_question, found: &Arc<Vec<Candidate>>| {
-                u32::try_from(found.len() + 8).unwrap_or(u32::MAX)
+            .weigher(|key: &CacheKey, found: &Arc<Vec<Candidate>>| {
+                let Preferences { genres, people, venues, .. } = &key.preferences;
+                u32::try_from(found.len() + 8 + 4 * (genres.len() + people.len()) + venues.len())
+                    .unwrap_or(u32::MAX)
             })
             .max_capacity(MAX_CACHED_CANDIDATES)
             .time_to_live(CACHE_TTL)
@@ -116,8 +136,19 @@ impl NearbyCache {
         commits: u64,
         find: impl Future<Output = Result<Vec<Candidate>, E>>,
     ) -> Result<Arc<Vec<Candidate>>, Arc<E>> {
+        self.get_or_find_for(Preferences::default(), spot, limit, commits, find).await
+    }
+
+    pub(super) async fn get_or_find_for<E: Send + Sync + 'static>(
+        &self,
+        preferences: Preferences,
+        spot: Option<GridCell>,
+        limit: usize,
+        commits: u64,
+        find: impl Future<Output = Result<Vec<Candidate>, E>>,
+    ) -> Result<Arc<Vec<Candidate>>, Arc<E>> {
         let as_of = spot.map_or(commits, |spot| self.last_commit_near(spot).unwrap_or(commits));
-        let question = CacheKey { cell: spot.map(|spot| spot.cell), limit, as_of };
+        let question = CacheKey { cell: spot.map(|spot| spot.cell), preferences, limit, as_of };
         self.known.try_get_with(question, async { find.await.map(Arc::new) }).await
     }
 
