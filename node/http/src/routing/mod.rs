@@ -22,7 +22,7 @@ pub use handlers::Routes;
 pub(crate) use handlers::authorize;
 use marquee_state::accounts::Role;
 use marquee_state::organizations::Permission;
-pub(crate) use partition_lookup::{RoutingInput, partition_of_id};
+pub(crate) use partition_lookup::{RoutingInput, claimed_account, partition_of_id};
 pub(crate) use policy::request_cost;
 pub use policy::{Auditing, Caching, RouteFlag, RouteKind, RoutePolicy, Shedding};
 

@@ -28,6 +28,20 @@ pub(crate) struct RoutingInput<'r> {
     pub(crate) app: &'r App,
 }
 
+/// Returns the account that a request's token or cookies name, without verifying them.
+pub(crate) fn claimed_account(app: &App, headers: &HeaderMap) -> Option<AccountId> {
+    access_token(headers).and_then(|token| app.tokens.unverified_account(token)).or_else(|| {
+        let refresh = cookies::get(headers, cookies::REFRESH_TOKEN_COOKIE)?;
+        Some(refresh.parse::<RefreshToken>().ok()?.account)
+    })
+}
+
+fn access_token(headers: &HeaderMap) -> Option<&str> {
+    let bearer = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    let bearer = bearer.and_then(|value| value.split_once(' ')).map(|(_scheme, token)| token.trim());
+    bearer.or_else(|| cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE))
+}
+
 impl RoutingRule {
     /// Returns whether the receiving node handles the route itself, whatever the request contains.
     pub(crate) const fn is_handled_locally(self, is_confined: bool) -> bool {
@@ -86,14 +100,14 @@ impl RoutingInput<'_> {
 
     /// Returns the shard of the account in the request's token or cookies, even if they have expired.
     fn account_shard(&self) -> Option<Partition> {
-        self.account().map(|account| Partition::Shard(account.partition()))
+        claimed_account(self.app, self.headers).map(|account| Partition::Shard(account.partition()))
     }
 
     /// Returns the shard that stores the webhooks or messages of the caller's organization.
     fn organization_shard(&self) -> Option<Partition> {
-        let account = self.account()?;
+        let account = claimed_account(self.app, self.headers)?;
         // An expired token still shows the roles, so check it as of time 0.
-        let claims = self.access_token().and_then(|token| self.app.tokens.check(token, 0).ok());
+        let claims = access_token(self.headers).and_then(|token| self.app.tokens.check(token, 0).ok());
         let is_organizer = claims.map(|claims| claims.roles.may_act_as(Role::Organizer));
         let catalog = self.app.replica.catalog_cache().read();
         let owner = match self.found.id.and_then(Resource::from_id) {
@@ -101,19 +115,6 @@ impl RoutingInput<'_> {
             None => acting_organization(&catalog, self.headers, account, is_organizer).ok()?.owner(),
         };
         Some(Partition::Shard(owner.partition()))
-    }
-
-    fn access_token(&self) -> Option<&str> {
-        let bearer = self.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let bearer = bearer.and_then(|value| value.split_once(' ')).map(|(_scheme, token)| token.trim());
-        bearer.or_else(|| cookies::get(self.headers, cookies::ACCESS_TOKEN_COOKIE))
-    }
-
-    fn account(&self) -> Option<AccountId> {
-        self.access_token().and_then(|token| self.app.tokens.unverified_account(token)).or_else(|| {
-            let refresh = cookies::get(self.headers, cookies::REFRESH_TOKEN_COOKIE)?;
-            Some(refresh.parse::<RefreshToken>().ok()?.account)
-        })
     }
 
     /// Returns the venue of the first ticket in a scan or a batch of scans, or else of the first performance.

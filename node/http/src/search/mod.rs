@@ -1,6 +1,7 @@
 //! Search, suggestions and the recommendation feed. Every node serves them from its own index.
 
 pub mod body;
+mod feed_bodies;
 mod index;
 pub mod locations;
 pub mod params;

@@ -2,7 +2,9 @@
 
 use std::ops::RangeInclusive;
 
+use axum::Extension;
 use axum::extract::State;
+use axum::http::HeaderMap;
 use axum::response::Response;
 use marquee_cluster::geo::IpPrefix;
 use marquee_ledger::AccountId;
@@ -14,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::body::{MatchingPerformance, PriceRangeBody};
+use super::feed_bodies::FeedBodies;
 use super::locations::{LocationParams, RequestedLocation, unknown_location_problem};
 use crate::api::references::VenueReference;
 use crate::catalog::reviews::RatingBody;
@@ -22,6 +25,7 @@ use crate::extract::Query;
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
+use crate::web::content_encoding::accepts_encoding;
 use crate::web::shared_cache::private_response;
 use crate::{App, routes};
 
@@ -32,7 +36,7 @@ pub(crate) const FEED_SIZE_RANGE: RangeInclusive<usize> = 1..=100;
 pub(crate) const FEED_RADIUS_KM_RANGE: RangeInclusive<f64> = 1.0..=20_000.0;
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::WHATS_NEXT, routes!(read_feed))
+    Routes::new(app).api_route(&routes::WHATS_NEXT, routes!(read_feed)).with_extension(FeedBodies::new())
 }
 
 /// Location and size of a feed.
@@ -123,49 +127,62 @@ struct RecommendationReasonBody {
 )]
 async fn read_feed(
     State(app): State<App>,
+    Extension(bodies): Extension<FeedBodies>,
     context: RequestContext,
+    headers: HeaderMap,
     Query(request): Query<FeedRequest>,
     Query(location): Query<LocationParams>,
 ) -> Result<Response, Problem> {
     let feed = feed::recommend(&context, parse_options(&app, &request, &location)?).await?;
-    let catalog = app.replica.catalog_cache().read();
-    let spread = &app.replica.context().spread;
-    let now_ms = app.now_ms();
-    let item = |picked: Recommendation| {
-        let Recommendation { event, performance, distance_km, because } = picked;
-        let (reason, name) = match because {
-            RecommendationReason::Followed(name) => ("followed", Some(name)),
-            RecommendationReason::LikeBooked(title) => ("like_booked", Some(title)),
-            RecommendationReason::Near => ("near", None),
-            RecommendationReason::Popular => ("popular", None),
+    if accepts_encoding(&headers, "gzip") {
+        bodies.respond(&app, feed)
+    } else {
+        private_response(&FeedBody::new(&app, feed))
+    }
+}
+
+impl FeedBody {
+    pub(super) fn new(app: &App, feed: Recommendations) -> Self {
+        let catalog = app.replica.catalog_cache().read();
+        let spread = &app.replica.context().spread;
+        let now_ms = app.now_ms();
+        let item = |picked: Recommendation| {
+            let Recommendation { event, performance, distance_km, because } = picked;
+            let (reason, name) = match because {
+                RecommendationReason::Followed(name) => ("followed", Some(name)),
+                RecommendationReason::LikeBooked(title) => ("like_booked", Some(title)),
+                RecommendationReason::Near => ("near", None),
+                RecommendationReason::Popular => ("popular", None),
+            };
+            let prices =
+                catalog.with_open_tiers(&performance).price_range(now_ms).map(|(min, max)| PriceRangeBody {
+                    min: u64::try_from(min).unwrap_or(0),
+                    max: u64::try_from(max).unwrap_or(0),
+                    currency: performance.sale.currency.code().to_owned(),
+                });
+            FeedItem {
+                id: event.id.to_string(),
+                path: format!("/events/{}", event.id),
+                kind: event.facts.kind.word(),
+                title: event.facts.title.clone(),
+                performers: event.facts.performers.clone(),
+                venue: catalog.venue(performance.venue).map(|venue| VenueReference::new(venue)),
+                distance_km: distance_km.map(|km| (km * 10.0).round() / 10.0),
+                prices,
+                rating: Some(RatingBody::for_event(&catalog, event.id)).filter(|rating| rating.count > 0),
+                performance: MatchingPerformance::new(
+                    &catalog,
+                    &performance,
+                    spread.availability(performance.id),
+                ),
+                because: RecommendationReasonBody { reason, name },
+            }
         };
-        let prices =
-            catalog.with_open_tiers(&performance).price_range(now_ms).map(|(min, max)| PriceRangeBody {
-                min: u64::try_from(min).unwrap_or(0),
-                max: u64::try_from(max).unwrap_or(0),
-                currency: performance.sale.currency.code().to_owned(),
-            });
-        FeedItem {
-            id: event.id.to_string(),
-            path: format!("/events/{}", event.id),
-            kind: event.facts.kind.word(),
-            title: event.facts.title.clone(),
-            performers: event.facts.performers.clone(),
-            venue: catalog.venue(performance.venue).map(|venue| VenueReference::new(venue)),
-            distance_km: distance_km.map(|km| (km * 10.0).round() / 10.0),
-            prices,
-            rating: Some(RatingBody::for_event(&catalog, event.id)).filter(|rating| rating.count > 0),
-            performance: MatchingPerformance::new(
-                &catalog,
-                &performance,
-                spread.availability(performance.id),
-            ),
-            because: RecommendationReasonBody { reason, name },
-        }
-    };
-    let near = feed.near.map(|(point, by)| FeedLocation { lat: point.lat_deg(), lon: point.lon_deg(), by });
-    let items = feed.picked.into_iter().map(item).collect();
-    private_response(&FeedBody { items, near, personal: feed.personal })
+        let near =
+            feed.near.map(|(point, by)| FeedLocation { lat: point.lat_deg(), lon: point.lon_deg(), by });
+        let items = feed.picked.into_iter().map(item).collect();
+        Self { items, near, personal: feed.personal }
+    }
 }
 
 /// Computes a feed. If the account's leader is unavailable, the feed is based on location only.

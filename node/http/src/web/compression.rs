@@ -42,7 +42,7 @@ pub(super) struct AcceptedEncodings {
 }
 
 #[derive(Clone, Copy)]
-pub(super) enum Encoder {
+pub(crate) enum Encoder {
     JsonGzip,
     PageGzip,
     PageZstd,
@@ -77,7 +77,7 @@ impl AcceptedEncodings {
 
 impl Encoder {
     /// Returns `None` if compression does not make `plain` smaller.
-    pub(super) fn compress(self, plain: &[u8]) -> Option<Vec<u8>> {
+    pub(crate) fn compress(self, plain: &[u8]) -> Option<Vec<u8>> {
         let compressed = match self {
             Self::JsonGzip => JSON_GZIP.with_borrow_mut(|compressor| gzip(compressor, plain)),
             Self::PageGzip => PAGE_GZIP.with_borrow_mut(|compressor| gzip(compressor, plain)),

@@ -4,7 +4,7 @@ pub mod api_keys;
 pub(crate) mod body_budget;
 pub mod bookings_cookie;
 pub mod campaigns;
-mod compression;
+pub(crate) mod compression;
 pub(crate) mod concurrency_limits;
 mod confined_relay;
 pub(crate) mod connection_admission;

@@ -136,10 +136,16 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
             .and_then(|_origin| siblings::preflight_response(request.method(), request.headers()));
         let is_members = parse_member_key(request.headers()).is_some()
             && route.is_some_and(|route| route.who == AccessRule::Staff);
+        let is_write = !request.method().is_safe();
+        let writer = is_write.then(|| routing::claimed_account(app, request.headers())).flatten();
         let mut response = match preflight {
             Some(response) => response,
             None => run_handler(front, servers, route, host_guard.as_ref(), request).await,
         };
+        // The handler may have run on another node. A forged token only costs its account a cache miss.
+        if let Some(account) = writer {
+            app.finder.record_write(account);
+        }
         if is_members && response.status().is_success() {
             app.limits.uncount_key_request(client, allowance);
         }

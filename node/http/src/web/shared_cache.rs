@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use axum::http::{HeaderMap, HeaderValue, Uri, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Uri, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use moka::sync::Cache;
@@ -19,11 +19,17 @@ use crate::web::precompressed::CachedBody;
 /// Maximum total size of one cache of lists or pages.
 pub(crate) const CACHE_BYTES_MAX: u64 = 32 << 20;
 /// Maximum time that a list is cached while the catalog is unchanged.
-const LIST_TTL_MS: u64 = 5_000;
+pub(crate) const LIST_TTL_MS: u64 = 5_000;
 
 /// Fresh for five seconds; a cache may then serve it for 30 more seconds while it revalidates.
 pub(crate) const SHORT_CACHE_CONTROL: HeaderValue =
     HeaderValue::from_static("public, max-age=5, stale-while-revalidate=30");
+
+const PRIVATE_CACHE_CONTROL: HeaderValue = HeaderValue::from_static("private, no-store");
+pub(crate) const PRIVATE_JSON_HEADERS: [(HeaderName, HeaderValue); 2] = [
+    (header::CONTENT_TYPE, HeaderValue::from_static("application/json")),
+    (header::CACHE_CONTROL, PRIVATE_CACHE_CONTROL),
+];
 
 /// Builds a cacheable response for a versioned resource.
 pub(crate) fn versioned_response<T: Serialize>(
@@ -94,11 +100,10 @@ impl ListCache {
 
 /// Builds a private response that must not be cached.
 pub(crate) fn private_response<T: Serialize>(body: &T) -> Result<Response, Problem> {
-    let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, "private, no-store")];
-    Ok((headers, encode_json(body)?).into_response())
+    Ok((PRIVATE_JSON_HEADERS, encode_json(body)?).into_response())
 }
 
-fn encode_json<T: Serialize>(body: &T) -> Result<Bytes, Problem> {
+pub(crate) fn encode_json<T: Serialize>(body: &T) -> Result<Bytes, Problem> {
     serde_json::to_vec(body).map(Bytes::from).map_err(|error| Problem::internal(&error))
 }
 

@@ -1,26 +1,27 @@
 //! The recommendation feed: upcoming nearby events that the caller may like.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use jiff::Timestamp;
 use marquee_cluster::geo::IpPrefix;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, EventId, PerformanceId};
+use marquee_ledger::{AccountId, EventId};
 use marquee_search::places::Point;
-use marquee_state::accounts::FollowTarget;
+use moka::sync::Cache;
 
 use super::SearchError;
+use super::account_cache::{Activity, MAX_AGE};
 use super::availability::AvailabilityLookup;
 use super::recommendations::{Recommendation, SearchArea, TasteProfile};
-use super::use_cases::account_location;
 use crate::organizations::storefronts::Shop;
-use crate::selling::order_lists::GROUP_TIMEOUT;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Default radius, in kilometers. Only events within it are called near.
 pub const DEFAULT_RADIUS_KM: f64 = 100.0;
 /// The radii that are tried in turn while a feed is empty, before the radius is dropped.
 const WIDER_RADII_KM: [f64; 4] = [250.0, 500.0, 1_000.0, 2_500.0];
-/// Number of recent bookings used to infer the caller's taste.
-const RECENT_BOOKINGS_LIMIT: usize = 30;
+const PICKS_BYTES_MAX: u64 = 32 << 20;
 
 /// Location and size of a feed.
 #[derive(Debug, Clone, Copy)]
@@ -47,6 +48,8 @@ pub struct Recommendations {
     pub near: Option<(Point, &'static str)>,
     /// Whether the feed is based on follows or bookings.
     pub personal: bool,
+    /// Two feeds of one node with the same revision have the same recommendations and center.
+    pub revision: u64,
 }
 
 /// Computes the caller's feed. If the account's leader is unavailable, the feed is based on location only.
@@ -67,49 +70,97 @@ pub async fn recommend_for(
     options: FeedOptions,
 ) -> Result<Recommendations, Problem> {
     let FeedOptions { near, radius_km, limit } = options;
-    let replica = node.replica();
-    let (mut follows, mut booked, mut own_place) = (Vec::new(), Vec::new(), None);
-    if let Some(account) = account {
-        let context = replica.context();
-        let recent = async {
-            let ids = context.account_order_ids(replica.id(), account, None, RECENT_BOOKINGS_LIMIT).await;
-            let ids = ids.unwrap_or_default();
-            context.reachable_orders(replica.id(), &ids, GROUP_TIMEOUT).await.orders
-        };
-        let locate_account = async {
-            if near.is_some() {
-                return None;
-            }
-            let known = context.account(replica.id(), account).await.ok().flatten()?;
-            account_location(node, &known)
-        };
-        let (located, followed, orders) =
-            tokio::join!(locate_account, context.account_follows(replica.id(), account), recent,);
-        own_place = located;
-        follows =
-            followed.unwrap_or_default().into_iter().map(|follow| follow.what).collect::<Vec<FollowTarget>>();
-        booked = orders.iter().map(|(order, _)| (order.event, order.performance)).collect();
-    }
+    let accounts = &node.finder().accounts;
+    let (own_place, activity) = tokio::join!(
+        async { accounts.location(node, account.filter(|_account| near.is_none())?).await },
+        async { Some(accounts.activity(node, account?).await) },
+    );
+    let activity = activity.unwrap_or_default();
     let near = near.or_else(|| Some((own_place?, "account"))).or_else(|| {
         let origin = node.geo().geography().locate_ip(ip_prefix);
         Some((origin.point?, origin.kind.as_str()))
     });
-    let personal = !follows.is_empty() || !booked.is_empty();
-    let picked =
-        pick_recommendations(node, &follows, &booked, near.map(|(point, _by)| point), radius_km, limit)
-            .await?;
-    Ok(Recommendations { picked, near, personal })
+    let area = SearchArea { point: near.map(|(point, _by)| point), radius_km };
+    let picks = node.finder().picks.get_or_pick(node, &activity, area, limit).await?;
+    Ok(Recommendations {
+        picked: picks.picked.clone(),
+        near,
+        personal: activity.id != 0,
+        revision: picks.revision,
+    })
+}
+
+/// Recent recommendations. They are reused until the catalog changes, or one of them starts or is no longer available.
+pub(super) struct PicksCache {
+    picks: Cache<PicksKey, Arc<Picks>>,
+    next_revision: AtomicU64,
+}
+
+#[derive(PartialEq, Eq, Hash)]
+struct PicksKey {
+    activity: u64,
+    point_bits: Option<[u64; 2]>,
+    radius_bits: u64,
+    limit: usize,
+}
+
+struct Picks {
+    picked: Vec<Recommendation>,
+    revision: u64,
+    /// The generations of the catalog and of the search index.
+    generations: (u64, u64),
+}
+
+impl PicksCache {
+    pub(super) fn new() -> Self {
+        // A recommendation can own the name in its reason.
+        let weigh = |_key: &PicksKey, picks: &Arc<Picks>| (512 + 128 * picks.picked.len()) as u32;
+        let picks = Cache::builder().weigher(weigh).max_capacity(PICKS_BYTES_MAX).time_to_live(MAX_AGE);
+        Self { picks: picks.build(), next_revision: AtomicU64::new(0) }
+    }
+
+    async fn get_or_pick(
+        &self,
+        node: &dyn NodeServices,
+        activity: &Activity,
+        area: SearchArea,
+        limit: usize,
+    ) -> Result<Arc<Picks>, Problem> {
+        let point_bits = area.point.map(|point| [point.lat_deg(), point.lon_deg()].map(f64::to_bits));
+        let key =
+            PicksKey { activity: activity.id, point_bits, radius_bits: area.radius_km.to_bits(), limit };
+        let generations = (node.replica().catalog_cache().read().generation(), node.finder().generation());
+        if let Some(picks) = self.picks.get(&key)
+            && picks.generations == generations
+            && are_all_available(node, &picks.picked)
+        {
+            return Ok(picks);
+        }
+        let picked = pick_recommendations(node, activity, area, limit).await?;
+        let revision = self.next_revision.fetch_add(1, Ordering::Relaxed);
+        let picks = Arc::new(Picks { picked, revision, generations });
+        self.picks.insert(key, Arc::clone(&picks));
+        Ok(picks)
+    }
+}
+
+fn are_all_available(node: &dyn NodeServices, picked: &[Recommendation]) -> bool {
+    let availability = AvailabilityLookup::new(node);
+    let now_ms = node.replica().clock_ms();
+    picked.iter().all(|Recommendation { performance, .. }| {
+        now_ms < performance.schedule.starts_at_ms && availability.has_available_seats(performance.id)
+    })
 }
 
 async fn pick_recommendations(
     node: &dyn NodeServices,
-    follows: &[FollowTarget],
-    booked: &[(EventId, PerformanceId)],
-    near: Option<Point>,
-    radius_km: f64,
+    activity: &Activity,
+    area: SearchArea,
     limit: usize,
 ) -> Result<Vec<Recommendation>, Problem> {
-    let taste = TasteProfile::new(&node.replica().catalog_cache().read(), follows, booked);
+    let SearchArea { point: near, radius_km } = area;
+    let taste =
+        TasteProfile::new(&node.replica().catalog_cache().read(), &activity.follows, &activity.booked);
     let shop = Shop::at_root(node.replica(), None);
     let mut radii_km = vec![radius_km];
     radii_km.extend(WIDER_RADII_KM.into_iter().filter(|wider| near.is_some() && *wider > radius_km));

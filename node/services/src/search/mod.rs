@@ -14,6 +14,7 @@
 //! | [`use_cases`], [`feed`] | serve searches, suggestions and the recommendation feed |
 //! | [`documents`] | builds the documents for events, venues and performers |
 //! | [`indexer`] | keeps the index in sync with the catalog |
+//! | `account_cache` | caches each account's location, follows and bookings |
 //! | [`nearby`] | caches feed candidates by location and preferences |
 //! | [`themed_lists`] | builds themed lists of nearby events |
 //! | [`recommendations`] | builds personalized recommendations |
@@ -22,6 +23,7 @@
 //! **Architecture invariant**: the index can always be rebuilt, so losing it loses no data. It contains only
 //! public data.
 
+mod account_cache;
 pub mod availability;
 pub mod documents;
 pub mod feed;
@@ -39,6 +41,7 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 use marquee_cluster::public_cache::PublicCache;
 use marquee_compile_once::compile_once;
+use marquee_ledger::AccountId;
 use marquee_search::TantivyError;
 use marquee_search::feed::{Candidate, Interests};
 use marquee_search::index::{Index, IndexError, Options};
@@ -49,6 +52,8 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, watch};
 
+use self::account_cache::AccountCache;
+use self::feed::PicksCache;
 use self::nearby::{GridCell, NearbyCache, Preferences};
 use self::themed_lists::ThemedLists;
 
@@ -80,6 +85,8 @@ pub struct SearchService {
     /// The time zones of all venues, and the catalog generation at which they were read.
     venue_zones: Mutex<Option<(u64, Arc<VenueZones>)>>,
     nearby: NearbyCache,
+    accounts: AccountCache,
+    picks: PicksCache,
     /// Themed event lists, cached per catalog generation and per tenth of a degree of latitude and longitude.
     shelves: Cache<(u64, Option<[i32; 2]>), Arc<ThemedLists>>,
 }
@@ -147,8 +154,15 @@ impl SearchService {
             zones: Cache::builder().max_capacity(10_000).time_to_live(TIME_ZONE_CACHE_TTL).build(),
             venue_zones: Mutex::default(),
             nearby: NearbyCache::default(),
+            accounts: AccountCache::new(),
+            picks: PicksCache::new(),
             shelves: Cache::builder().max_capacity(1_000).time_to_live(SHELF_CACHE_TTL).build(),
         }))
+    }
+
+    /// Makes an account's next feed and search read its data again. Call it after each write request of the account.
+    pub fn record_write(&self, account: AccountId) {
+        self.accounts.record_write(account);
     }
 
     /// Returns the themed event lists for a location.

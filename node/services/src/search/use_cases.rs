@@ -72,11 +72,8 @@ impl Search {
 #[compile_once]
 pub async fn locate_caller(context: &RequestContext) -> InferredLocation {
     if let Some(id) = context.account_id().filter(|_id| context.seller_host.is_none()) {
-        let replica = context.replica();
-        let lookup =
-            tokio::time::timeout(ACCOUNT_LOOKUP_TIMEOUT, replica.context().account(replica.id(), id));
-        let account = lookup.await.ok().and_then(Result::ok).flatten();
-        if let Some(point) = account.and_then(|account| account_location(context.node(), &account)) {
+        let lookup = context.node().finder().accounts.location(context.node(), id);
+        if let Ok(Some(point)) = tokio::time::timeout(ACCOUNT_LOOKUP_TIMEOUT, lookup).await {
             return InferredLocation { point: Some(point), is_own: true };
         }
     }
