@@ -62,11 +62,15 @@ async fn search(
     let location = CallerLocation::from(use_cases::locate_caller(&context).await);
     let request = SearchRequest::parse(&app, &params, &named, &location)?;
     let shop = Shop::at_root(&app.replica, context.seller_host.as_ref());
-    // Results that do not depend on the caller's own location are cached and shared.
     let is_shared = request.is_shared && shop.seller().is_none();
+    let near = request.query.near;
     let search = search_with_alternatives(&app, &shop, request);
     if is_shared {
         lists.get_or_build_async(&app, app.finder.generation(), &uri, &headers, search).await
+    } else if shop.seller().is_none() {
+        // Only callers with the same inferred location get these results.
+        let key = format!("{near:?} {uri}");
+        lists.get_or_build_private(&app, app.finder.generation(), key, &headers, search).await
     } else {
         private_response(&search.await?)
     }

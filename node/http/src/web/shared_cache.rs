@@ -84,17 +84,39 @@ impl ListCache {
         make: impl Future<Output = Result<T, Problem>>,
     ) -> Result<Response, Problem> {
         let address = uri.path_and_query().map_or_else(String::new, ToString::to_string);
-        let key = (address, generation, app.now_ms() / LIST_TTL_MS);
-        let list = match self.0.get(&key) {
-            Some(list) => list,
-            None => {
-                let bytes = encode_json(&make.await?)?;
-                let list = Arc::new(CachedBody::new(ETag::from_parts(&[&bytes]), bytes).with_default_level());
-                self.0.insert(key, Arc::clone(&list));
-                list
-            }
-        };
+        let list = self.load(app, generation, address, make).await?;
         list.respond(&IfNoneMatch::from_headers(client), client, SHORT_CACHE_CONTROL).await
+    }
+
+    /// Like `get_or_build_async`, for a list that also depends on the caller. Other caches must not store it.
+    /// `key` must cover every input, and must not start with `/`.
+    pub(crate) async fn get_or_build_private<T: Serialize>(
+        &self,
+        app: &App,
+        generation: u64,
+        key: String,
+        client: &HeaderMap,
+        make: impl Future<Output = Result<T, Problem>>,
+    ) -> Result<Response, Problem> {
+        let list = self.load(app, generation, key, make).await?;
+        list.respond(&IfNoneMatch::from_headers(client), client, PRIVATE_CACHE_CONTROL).await
+    }
+
+    async fn load<T: Serialize>(
+        &self,
+        app: &App,
+        generation: u64,
+        key: String,
+        make: impl Future<Output = Result<T, Problem>>,
+    ) -> Result<Arc<CachedBody>, Problem> {
+        let key = (key, generation, app.now_ms() / LIST_TTL_MS);
+        if let Some(list) = self.0.get(&key) {
+            return Ok(list);
+        }
+        let bytes = encode_json(&make.await?)?;
+        let list = Arc::new(CachedBody::new(ETag::from_parts(&[&bytes]), bytes).with_default_level());
+        self.0.insert(key, Arc::clone(&list));
+        Ok(list)
     }
 }
 
