@@ -1,5 +1,7 @@
 //! Reads season ticket packages and their renewals.
 
+use std::collections::BTreeSet;
+
 use marquee_ledger::packages::{Package, PackageOffer, Renewal};
 use marquee_ledger::{Currency, EventId, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_state::accounts::EmailAddress;
@@ -19,6 +21,9 @@ pub struct PackagesQuery {
     venue: u32,
     id: Option<PackageId>,
     event: Option<EventId>,
+    /// An older version ignores it, and also returns the packages of past seasons.
+    #[serde(default)]
+    only_upcoming: bool,
 }
 
 /// Fetches renewals in ascending order of id.
@@ -76,13 +81,19 @@ impl PackagesQuery {
     /// Selects a venue's packages that include an event, or all for `None`.
     #[must_use]
     pub const fn venue(venue: u32, event: Option<EventId>) -> Self {
-        Self { venue, id: None, event }
+        Self { venue, id: None, event, only_upcoming: false }
+    }
+
+    /// Allows the result to omit packages whose performances have all started.
+    #[must_use]
+    pub const fn upcoming(self) -> Self {
+        Self { only_upcoming: true, ..self }
     }
 
     /// Selects one package.
     #[must_use]
     pub const fn one(id: PackageId) -> Self {
-        Self { venue: id.partition(), id: Some(id), event: None }
+        Self { venue: id.partition(), id: Some(id), event: None, only_upcoming: false }
     }
 }
 
@@ -116,6 +127,14 @@ impl ReadQuery for PackagesQuery {
             Some(id) => Vec::from_iter(ledger.package(id)?),
             None => ledger.packages(self.venue)?,
         };
+        if self.only_upcoming && !packages.is_empty() {
+            let catalog = replica.catalog_cache().read();
+            let venue = catalog.venue_by_number(self.venue).into_iter();
+            let schedule =
+                venue.flat_map(|venue| catalog.venue_schedule(venue.id, replica.now_ms()..u64::MAX));
+            let upcoming: BTreeSet<PerformanceId> = schedule.map(|date| date.id).collect();
+            packages.retain(|package| package.definition.performances.iter().any(|id| upcoming.contains(id)));
+        }
         if let Some(event) = self.event {
             let catalog = replica.catalog_cache().read();
             let is_of_event = |id: &PerformanceId| {

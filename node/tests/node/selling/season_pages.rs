@@ -2,12 +2,14 @@
 
 use http_body_util::Full;
 use jiff::{SignedDuration, Timestamp};
+use marquee_cluster::queries::packages::PackagesQuery;
 use marquee_ledger::OrganizationId;
 use marquee_ledger::change::OrderNotice;
 use marquee_node::accounts::Role;
 use marquee_services::messaging::email_delivery::emails_for_order;
 use marquee_services::office::read_ledger;
 use marquee_state::messages::MessageSubject;
+use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::confirm_email;
@@ -19,7 +21,7 @@ use crate::gift_cards::sales;
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
 use crate::organizer::{organizer_browser, signed_in_browser};
 use crate::selling::baskets::{add, add_play, hold, purchase};
-use crate::selling::checkout_page::assert_shows;
+use crate::selling::checkout_page::{add_performance, assert_shows};
 use crate::web::pages::{Browser, body_text, field_value};
 
 const NEW: &str = "/organizer/packages/new";
@@ -525,5 +527,28 @@ async fn a_storefront_search_finds_season_tickets_and_gift_cards() {
         assert!(!(expected.contains(&true) && has("no-results")), "{words}");
     }
     assert_shows(&Browser::new(&show.house).get("/search?q=season+tickets").await, 200, &["Fridays"]);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn the_shop_reads_only_packages_with_an_upcoming_performance() {
+    let show = SalesFixture::open().await;
+    let seller = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let mut dates = Vec::new();
+    for day in ["2020-12-01", "2020-12-02", "2099-12-01"] {
+        let fields = json!({"starts_at": format!("{day}T19:30"), "on_sale_from": "2020-01-01T00:00:00Z"});
+        dates.push(add_performance(&show, &fields).await.replace("/performances/", ""));
+    }
+    for (name, dates) in [("Past", &dates[..2]), ("Running", &dates[1..])] {
+        let prices = json!([{"category": "best", "concession": "adult", "amount": 7_200}]);
+        let series = json!({"name": name, "performance_ids": dates, "prices": prices});
+        let created = show.post("/v1/packages", &[("authorization", &seller)], &series).await;
+        assert_eq!(created.status, 201, "{created:?}");
+    }
+    let venue = show.performance.partition();
+    let query = PackagesQuery::venue(venue, None).upcoming();
+    let offers = show.house.app.replica.query_nearest(Partition::Venue(venue), query).await.unwrap();
+    let names: Vec<&str> = offers.iter().map(|offer| offer.package.definition.name.as_str()).collect();
+    assert_eq!(names, ["Running"]);
     show.close().await;
 }

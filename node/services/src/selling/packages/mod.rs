@@ -79,7 +79,7 @@ pub async fn public_packages(
         return Ok(Vec::new());
     }
     let mut offers =
-        replica.query_nearest(Partition::Venue(venue), PackagesQuery::venue(venue, event)).await?;
+        replica.query_nearest(Partition::Venue(venue), PackagesQuery::venue(venue, event).upcoming()).await?;
     offers.retain(|offer| {
         !offer.prices.is_empty() && replica.now_ms() < offer.package.definition.on_sale_until_ms
     });
