@@ -178,16 +178,23 @@ impl VenueCards {
         context: &RequestContext,
         suffix: String,
         filter: &CardFilter,
-        before: Option<CardId>,
+        mut before: Option<CardId>,
         limit: usize,
     ) -> Result<(Vec<CardState>, Option<CardId>), Problem> {
-        let mut selection = CardSelection::List { seller: self.seller, suffix, before, limit };
-        // A leader of an older version knows only the plain list.
-        if *filter != CardFilter::default() {
-            selection = CardSelection::Filtered(Box::new(selection), filter.clone());
+        loop {
+            let mut selection =
+                CardSelection::List { seller: self.seller, suffix: suffix.clone(), before, limit };
+            // A leader of an older version knows only the plain list.
+            if *filter != CardFilter::default() {
+                selection = CardSelection::Filtered(Box::new(selection), filter.clone());
+            }
+            let page = query_cards(context.replica(), self.venue, selection).await?;
+            // One query examines a limited number of cards, so it can end before the first match.
+            if !page.cards.is_empty() || page.next.is_none() || page.next == before {
+                return Ok((page.cards, page.next));
+            }
+            before = page.next;
         }
-        let page = query_cards(context.replica(), self.venue, selection).await?;
-        Ok((page.cards, page.next))
     }
 
     /// Issues a card at the seller's expense.
