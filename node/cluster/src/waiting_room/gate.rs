@@ -188,7 +188,7 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
     let mut rooms = context.rooms.active.lock();
     if is_overloaded && now_ms >= sale.opens_at_ms && !rooms.contains_key(&id) {
         tracing::warn!(%performance, "started an unscheduled waiting room: the node or the gateway is overloaded");
-        let holds_per_second = context.rooms.holds.per_second();
+        let holds_per_second = context.rooms.holds.peak_per_second();
         let unscheduled = UnscheduledRoom::new(performance, holds_per_second, now_ms);
         let mut active = ActiveRoom::new(performance, now_ms);
         if !is_gateway_busy {

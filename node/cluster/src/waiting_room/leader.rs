@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::gate::{UnscheduledRoom, empty_room, should_start_room};
-use super::hold_rate::HoldRate;
+use super::recent_rate::RecentRate;
 use super::{GatewayQueue, StatusUpdate};
 use crate::context::NodeContext;
 use crate::load::WorkClass;
@@ -32,8 +32,12 @@ const TICK: Duration = Duration::from_millis(200);
 const IDLE_CHECK_MS: u64 = 4_000;
 /// Timeout for committing a threshold. The controller's next threshold supersedes a lost one.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(2);
-/// The share of the node's earlier rate of holds that its unscheduled rooms keep together, however long it is overloaded.
-const RATE_FLOOR_SHARE: f64 = 0.85;
+/// The share of the node's current rate of purchases that its unscheduled rooms keep together. It is below 1, so that
+/// a backlog drains.
+const PURCHASE_FLOOR_SHARE: f64 = 0.85;
+/// The share of the node's earlier rate of holds that they keep while buyers are still choosing seats or paying. A
+/// hold costs much less than a purchase, so the node cannot sustain a large share.
+const HOLD_FLOOR_SHARE: f64 = 0.25;
 
 /// The rooms of the groups that this node leads.
 #[derive(Default)]
@@ -43,7 +47,8 @@ pub struct LeaderRooms {
     pub(super) active: Mutex<BTreeMap<(GroupId, u128), ActiveRoom>>,
     /// The armed performances, each with the Unix millisecond at which that ends.
     armed: Mutex<BTreeMap<PerformanceId, u64>>,
-    pub(super) holds: HoldRate,
+    pub(super) holds: RecentRate,
+    purchases: RecentRate,
 }
 
 /// The leader's memory of a room. A new leader rebuilds it from the ledger and the reports.
@@ -71,6 +76,17 @@ impl LeaderRooms {
     /// Counts a placed hold. An unscheduled room starts at the recent rate of holds.
     pub fn record_hold(&self) {
         self.holds.record();
+    }
+
+    /// Counts a committed checkout, however many orders it has. Unscheduled rooms admit at least nearly that rate.
+    pub fn record_purchase(&self) {
+        self.purchases.record();
+    }
+
+    /// Returns the lowest admission rate of all unscheduled rooms together, however long the node is overloaded.
+    fn rate_floor(&self, initial_holds_per_second: f64) -> f64 {
+        (self.purchases.mean_per_second() * PURCHASE_FLOOR_SHARE)
+            .max(initial_holds_per_second * HOLD_FLOOR_SHARE)
     }
 
     /// Makes a performance's unscheduled room start at a lower load until `until_ms`, because a rush is expected.
@@ -289,7 +305,7 @@ fn plan_step(replica: &Replica, id: u128, performance: PerformanceId) -> Result<
         let threshold = active.controller.next_threshold(&status, pressure, now_ms);
         // Rejecting a crowd can keep the node overloaded, however few visitors it admits.
         if pressure.gateway_backlog_ms < Pressure::GATEWAY_BUSY_MS {
-            let floor = unscheduled.initial_holds_per_second * RATE_FLOOR_SHARE;
+            let floor = context.rooms.rate_floor(unscheduled.initial_holds_per_second);
             active.controller.raise_rate(floor / unscheduled_rooms as f64);
         } else {
             // The gateway cannot sustain the earlier rate, so do not return to it when the backlog has drained.
@@ -419,5 +435,28 @@ pub(super) fn measure_pressure(context: &NodeContext) -> Pressure {
         is_overloaded: context.load.is_shedding(WorkClass::NewHolds) || context.load.is_over_purchase_limit(),
         gateway_backlog_ms: context.rooms.gateway.backlog_ms(),
         gateway_per_second: context.rooms.gateway.per_second(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::advance;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_floor_stays_just_below_the_rate_of_purchases_and_falls_with_it() {
+        let rooms = LeaderRooms::default();
+        let initial_holds_per_second = 1_800.0;
+        assert!((300.0..600.0).contains(&rooms.rate_floor(initial_holds_per_second)));
+        for per_second in [1_000_u32, 700] {
+            // Each second's purchases complete in one batch.
+            for _second in 0..3 {
+                advance(Duration::from_secs(1)).await;
+                (0..per_second).for_each(|_purchase| rooms.record_purchase());
+            }
+            let share = rooms.rate_floor(initial_holds_per_second) / f64::from(per_second);
+            assert!((0.8..0.95).contains(&share), "{share} of {per_second}");
+        }
     }
 }

@@ -10,8 +10,8 @@
 mod board;
 mod gate;
 mod gateway_queue;
-mod hold_rate;
 mod leader;
+mod recent_rate;
 
 pub use board::{RoomBoard, StatusUpdate, ask_leader_briefly, fetch_status, run_report_worker};
 pub use gate::{GateRequest, Verdict, check_gate, is_gate_active};

@@ -74,6 +74,7 @@ impl SalesService {
             return Err(unexpected_outcome(&outcome));
         };
         pending.finish(order);
+        self.0.replica.context().rooms.record_purchase();
 
         if let (Some(counted), Some(performance)) = (&counted, requested) {
             let until_ms = self.payment_deadline_ms(performance);
@@ -115,6 +116,7 @@ impl SalesService {
             Err(refusal) => return Err(basket_problem(refusal)),
         };
         pending.finish(placed.first_order);
+        self.0.replica.context().rooms.record_purchase();
 
         for (&(hold, _secret), &order) in holds.iter().zip(&placed.orders) {
             self.finish_order(&prepared, Some(hold), order).await?;

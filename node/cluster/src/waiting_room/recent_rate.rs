@@ -1,4 +1,4 @@
-//! The recent rate of holds, at which an unscheduled room starts to admit visitors.
+//! The recent rate of holds or purchases, from which an unscheduled room derives its admission rate.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -6,16 +6,17 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// The period over which holds are counted.
+/// The period over which the peak is counted.
 const WINDOW: Duration = Duration::from_millis(500);
-/// How long a hold is remembered. This exceeds [`WINDOW`], because holds slow down just before a room starts.
-const RETENTION: Duration = Duration::from_secs(1);
+/// How long a time is remembered. This exceeds [`WINDOW`], because holds slow down just before a room starts, and
+/// because a busy node completes purchases in large batches.
+const RETENTION: Duration = Duration::from_secs(2);
 
-/// The times of the holds that this node has placed, oldest first.
+/// The times of this node's holds or purchases, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct HoldRate(Mutex<VecDeque<Instant>>);
+pub(super) struct RecentRate(Mutex<VecDeque<Instant>>);
 
-impl HoldRate {
+impl RecentRate {
     pub(super) fn record(&self) {
         let mut times = self.0.lock();
         forget_old(&mut times);
@@ -24,7 +25,7 @@ impl HoldRate {
 
     /// Returns the rate in the busiest recent window. A rush can overload a node within one window, so fixed intervals
     /// would split its holds and report as little as half of the rate.
-    pub(super) fn per_second(&self) -> f64 {
+    pub(super) fn peak_per_second(&self) -> f64 {
         let mut times = self.0.lock();
         forget_old(&mut times);
         let counts = times
@@ -32,6 +33,13 @@ impl HoldRate {
             .enumerate()
             .map(|(first, start)| times.partition_point(|time| *time < *start + WINDOW) - first);
         counts.max().unwrap_or(0) as f64 / WINDOW.as_secs_f64()
+    }
+
+    /// Returns the average rate, which batches do not inflate.
+    pub(super) fn mean_per_second(&self) -> f64 {
+        let mut times = self.0.lock();
+        forget_old(&mut times);
+        times.len() as f64 / RETENTION.as_secs_f64()
     }
 }
 
@@ -49,16 +57,16 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_sudden_rush_has_its_full_rate_whenever_it_begins() {
         for idle_ms in (0..500).step_by(50) {
-            let rate = HoldRate::default();
+            let rate = RecentRate::default();
             advance(Duration::from_millis(idle_ms)).await;
             for _hold in 0..250 {
                 rate.record();
                 advance(Duration::from_millis(2)).await;
             }
             advance(Duration::from_millis(400)).await;
-            assert_eq!(rate.per_second().round() as u32, 500, "after {idle_ms} ms");
+            assert_eq!(rate.peak_per_second().round() as u32, 500, "after {idle_ms} ms");
             advance(RETENTION).await;
-            assert_eq!(rate.per_second().round() as u32, 0);
+            assert_eq!(rate.peak_per_second().round() as u32, 0);
         }
     }
 }
