@@ -490,10 +490,8 @@ pub(super) fn restore(
     ));
     if let Some(cluster) = cluster {
         output::text(&format!(
-            "This node starts the cluster {cluster:?} again as its only member. Join full nodes with \
-             empty data directories. Nodes of the old cluster cannot connect to it: stop them, or they \
-             will sell the same seats.\n\
-             Edge credentials are revoked: restart edge nodes with one from `marquee cluster edge-credential create`.\n"
+            "This node starts the cluster {cluster:?} again as its only member. Full nodes of the old cluster cannot \
+             connect to it: stop them, or they will sell the same seats.\n"
         ));
     }
     for (venue, group) in resolved_moves {
@@ -513,13 +511,18 @@ pub(super) fn restore(
 
 fn format_restore_steps(config: &Path, is_cluster: bool) -> String {
     let file = shell_quote(&config.display().to_string());
-    let offices = if is_cluster {
-        format!("If a box office has survived, it has all of its sales. {REENROLLMENT_STEP}\n  3. ")
+    let cluster_steps = if is_cluster {
+        format!(
+            "If a box office has survived, it has all of its sales. {REENROLLMENT_STEP}\n  \
+             3. For each other full node, run `marquee cluster token`, and join it with an empty data directory. \
+             Once sales are open, run `marquee cluster rebalance`.\n  \
+             4. Restart any edge nodes with a credential from `marquee cluster edge-credential create restored`.\n  5. "
+        )
     } else {
         String::new()
     };
     ConnectionOptions::new(&ConnectionArgs::local(config)).complete(&format!(
         "Sales made after the backup are missing, so online sales are paused. Tills keep working.\n\nNext steps:\n  \
-         1. Start the node with its service, or with `marquee serve --config {file}`.\n  2. {offices}{FIRST_STEP}"
+         1. Start the node with its service, or with `marquee serve --config {file}`.\n  2. {cluster_steps}{FIRST_STEP}"
     ))
 }

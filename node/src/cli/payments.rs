@@ -420,7 +420,7 @@ pub(super) struct ReconciliationResult {
     differences: Vec<DiscrepancyBody>,
     legacy_faults: Vec<LegacyFaultBody>,
     pub(super) lost_payments: Vec<LostPaymentBody>,
-    recoveries: Vec<Recovery>,
+    pub(super) recoveries: Vec<Recovery>,
     pub(super) discarded: DiscardedReport,
     /// `None` unless online sales were paused after a restore.
     covers_restore: Option<bool>,

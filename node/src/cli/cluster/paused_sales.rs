@@ -60,7 +60,8 @@ fn format_reopening(result: &SalesReopeningBody) -> String {
     });
     let failures: String = failures.collect();
     format!(
-        "Venues whose online sales were reopened: {venues}\n{failures}Tomorrow, run `marquee payments reconcile`, \
+        "Venues whose online sales were reopened: {venues}\n{failures}`marquee payments list` shows the refunds that you \
+         owe, and `marquee cluster status` any remaining problem. Tomorrow, run `marquee payments reconcile`, \
          because a buyer can still pay for a lost order until then.\n"
     )
 }

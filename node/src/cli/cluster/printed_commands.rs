@@ -3,11 +3,14 @@
 use super::ConnectionArgs;
 
 /// The commands that run on the same machine and with the same credentials as the command that prints them.
-const COMPLETED_COMMANDS: [&str; 8] = [
+const COMPLETED_COMMANDS: [&str; 11] = [
+    "marquee payments list",
     "marquee payments reconcile",
     "marquee cluster conflicts",
+    "marquee cluster edge-credential",
     "marquee cluster move",
     "marquee cluster promote",
+    "marquee cluster rebalance",
     "marquee cluster remove",
     "marquee cluster reopen-sales",
     "marquee cluster status",

@@ -1,7 +1,8 @@
 //! The steps that remain after a restore, forced recovery or promotion. They follow from the cluster's present state.
 //!
-//! Box offices and the archive come first, because they return a sale with its ticket codes. A sale that was entered again
-//! takes the seats of its original, whose tickets would then never admit.
+//! Box offices, the archive and the gateway come first, because they return a sale with its ticket codes. A sale that was
+//! entered again takes the seats of its original, whose tickets would then never admit. Refunds come last, because entering
+//! a lost return can free the seats of a lost payment.
 
 use std::collections::BTreeSet;
 
@@ -22,9 +23,8 @@ pub(in crate::cli) const FIRST_STEP: &str = "Run `marquee payments reconcile --p
 pub(in crate::cli) const REENROLLMENT_STEP: &str = "Stop the box office and re-enroll it with its data: run \
     `marquee cluster token --box-office`, and on the box office the `cluster join` command that it prints.";
 
-const REENTRY_STEP: &str = "Enter at a till what is still missing and unknown to the payment gateway: till sales, free \
-    bookings, and orders paid wholly by gift card or pass. Repeat lost imports of tickets. Skip all that an archive or a \
-    box office has returned.";
+const REENTRY_STEP: &str = "Enter at a till what is still missing: till sales and returns, free bookings, and orders paid \
+    wholly by gift card or pass. Repeat lost imports and changes to gift cards. Skip all that an earlier step has returned.";
 
 /// Fetches the status that [`format_steps`] needs.
 pub(in crate::cli) async fn fetch_cluster(
@@ -44,28 +44,31 @@ pub(in crate::cli) fn format_steps(
     let days = days_since_loss(pauses, Timestamp::now()).unwrap_or(0).max(result.days).min(DAYS_MAX);
     let period = if days == DEFAULT_DAYS { String::new() } else { format!(" --days {days}") };
     let reconcile = format!("marquee payments reconcile{period}");
+    let orders = result.lost_payments.iter().map(|payment| payment.order_id);
+    let orders: Vec<_> = orders.filter(|order| !at_offices.contains(&order.partition())).collect();
+    let mut selection = String::new();
+    if orders.len() < result.lost_payments.len() {
+        selection.extend(orders.iter().map(|order| format!(" --order {order}")));
+    }
     let archive_steps = result.discarded.next_steps(&reconcile);
     if !archive_steps.is_empty() {
         steps.extend(archive_steps);
+    } else if is_paused && !orders.is_empty() && result.recoveries.is_empty() {
+        steps.push(format!(
+            "Check the payments without an order. Then run `{reconcile} --keep{selection}`, which books them again."
+        ));
     } else if is_paused && (days > result.days || result.needs_another_run()) {
         steps.push(format!("Run `{reconcile}`, which books lost refunds and lists lost payments."));
     }
-    // Lost refunds have come first, because they free seats that a till may have resold.
     let missing = pauses.venues.iter().filter(|pause| !at_offices.contains(&pause.venue));
     let missing: Vec<_> = missing.map(|pause| pause.venue.to_string()).collect();
     if !missing.is_empty() {
         steps.push(format!("{REENTRY_STEP} Venues: {}.", missing.join(", ")));
     }
-    let orders = result.lost_payments.iter().map(|payment| payment.order_id);
-    let orders: Vec<_> = orders.filter(|order| !at_offices.contains(&order.partition())).collect();
     if !orders.is_empty() {
-        let mut command = format!("{reconcile} --keep --refund");
-        if orders.len() < result.lost_payments.len() {
-            command.extend(orders.iter().map(|order| format!(" --order {order}")));
-        }
         steps.push(format!(
-            "Check the payments without an order. Then run `{command}`, which keeps the orders that can be \
-             booked again and refunds the others."
+            "Check the payments that still lack an order. Then run `{reconcile} --keep --refund{selection}`, which \
+             refunds those that cannot be kept."
         ));
     }
     if is_paused {
@@ -133,7 +136,10 @@ impl OfficeSteps {
                  Do not enter or refund them. Stop its tills if you can, or both sides can sell the same seat. Only if \
                  it is permanently lost, run `marquee cluster remove {node} --accept-loss`, and follow those steps instead."
             ));
-            self.last.push(format!("Once {node} has reconnected, run {review}."));
+            self.last.push(format!(
+                "Once {node} has reconnected, run {review}. When that is done, \
+                 `marquee cluster move {venue} --to {node}` returns the venue."
+            ));
         }
     }
 
@@ -217,7 +223,10 @@ mod tests {
         let returned = promoted(json!([{"id": "n3"}]), "listed");
         assert_in_order(&returned, &["conflicts 7", "Venues: 8.", &refund, "reopen-sales"]);
         let removed = promoted(json!([]), "unheard");
-        assert_in_order(&removed, &["1. Enter", "Venues: 7, 8.", "--keep --refund`", "reopen-sales"]);
+        assert_in_order(
+            &removed,
+            &["--keep`", "2. Enter", "Venues: 7, 8.", "--keep --refund`", "reopen-sales"],
+        );
     }
 
     #[test]

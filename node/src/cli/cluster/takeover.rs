@@ -235,7 +235,8 @@ fn format_takeovers(takeovers: &[TakeoverBody]) -> String {
 
 fn format_conflicts(told: &ConflictsBody, titles: &BTreeMap<String, String>) -> String {
     let Some(takeover) = &told.takeover else {
-        return "The venue has no open conflicts. Run `marquee payments reconcile`, which prints any remaining steps.\n"
+        return "The venue has no open conflicts. `marquee payments list` shows the refunds that you owe. Run \
+                `marquee payments reconcile`, which prints any remaining steps.\n"
             .to_owned();
     };
     let TakeoverBody { venue, name, from, to, base_at, state, .. } = takeover;
