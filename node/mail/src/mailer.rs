@@ -1,6 +1,6 @@
 //! Sends e-mails through a list of SMTP servers, with failover.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::{Duration, SystemTime};
 
@@ -31,6 +31,8 @@ const DOMAIN_BREAKER_POLICY: BreakerPolicy = BreakerPolicy {
 };
 /// The maximum number of failing domains tracked at a time.
 const FAILING_DOMAINS_MAX: usize = 10_000;
+/// If this many different recipients in a row are rejected, the cause is probably not their e-mail addresses.
+const REJECTED_RECIPIENTS_MIN: usize = 3;
 
 /// Limits concurrent signatures to one per core. More would only add blocking threads, each with its own heap.
 static SIGNING_PERMITS: LazyLock<Semaphore> =
@@ -43,7 +45,16 @@ pub struct Mailer {
     signer: Option<Arc<Signer>>,
     /// Circuit breakers of the recipient domains that rejected their most recent e-mail.
     domains: Mutex<HashMap<String, Breaker>>,
+    rejections: Mutex<Rejections>,
     metrics: OnceLock<SendMetrics>,
+}
+
+/// The rejections since a server last accepted an e-mail.
+#[derive(Default)]
+struct Rejections {
+    /// At most [`REJECTED_RECIPIENTS_MIN`].
+    recipients: HashSet<String>,
+    last_reply: String,
 }
 
 /// Settings for sending e-mail.
@@ -163,7 +174,14 @@ impl Mailer {
         let signer =
             options.dkim.as_ref().map(|(selector, key)| Signer::new(from.email.domain(), selector, key));
         let signer = signer.transpose()?.map(Arc::new);
-        Ok(Self { from, servers, signer, domains: Mutex::default(), metrics: OnceLock::new() })
+        Ok(Self {
+            from,
+            servers,
+            signer,
+            domains: Mutex::default(),
+            rejections: Mutex::default(),
+            metrics: OnceLock::new(),
+        })
     }
 
     /// Reports the duration and outcome of later sends to `recorder`. Only the first recorder takes effect.
@@ -187,6 +205,24 @@ impl Mailer {
     /// # Errors
     /// The variant indicates whether a retry may succeed.
     pub async fn send_as(&self, letter: &Email, sender_name: Option<&str>) -> Result<(), SendError> {
+        self.deliver(letter, sender_name, Some(&self.rejections)).await
+    }
+
+    /// Like [`send`](Self::send), but leaves [`persistent_rejection`](Self::persistent_rejection) unchanged. A server
+    /// that refuses to relay may still accept e-mail for the operators' own domain.
+    ///
+    /// # Errors
+    /// The variant indicates whether a retry may succeed.
+    pub async fn send_alert(&self, letter: &Email) -> Result<(), SendError> {
+        self.deliver(letter, None, None).await
+    }
+
+    async fn deliver(
+        &self,
+        letter: &Email,
+        sender_name: Option<&str>,
+        rejections: Option<&Mutex<Rejections>>,
+    ) -> Result<(), SendError> {
         // `lettre` panics on a line break in a name.
         let name =
             sender_name.map(|name| name.replace(char::is_control, " ")).or_else(|| self.from.name.clone());
@@ -217,6 +253,9 @@ impl Mailer {
             metrics.record(started.elapsed(), sent.as_ref().err(), &self.servers);
         }
         self.record_domain_outcome(domain, &sent);
+        if let Some(rejections) = rejections {
+            rejections.lock().record(&letter.to, &sent);
+        }
         sent.map_err(|refusal| match refusal {
             SmtpFailure::NoMailbox(because) => SendError::NoMailbox { because },
             SmtpFailure::Letter(because) | SmtpFailure::Server(because) => SendError::Now { because },
@@ -294,6 +333,14 @@ impl Mailer {
         self.servers.iter().all(SmtpServer::is_down)
     }
 
+    /// Returns the last reply, without e-mail addresses, if several recipients in a row were rejected and none has been
+    /// accepted since.
+    #[must_use]
+    pub fn persistent_rejection(&self) -> Option<String> {
+        let rejections = self.rejections.lock();
+        (rejections.recipients.len() >= REJECTED_RECIPIENTS_MIN).then(|| rejections.last_reply.clone())
+    }
+
     /// Returns how long to delay e-mails to `to` because its domain's circuit breaker is open. After `None`
     /// the caller should send the e-mail, because the breaker may be waiting for that attempt to test whether
     /// the domain has recovered.
@@ -330,6 +377,22 @@ impl Mailer {
             said.push((server.name.clone(), server.check_connection().await));
         }
         said
+    }
+}
+
+impl Rejections {
+    fn record(&mut self, to: &str, sent: &Result<(), SmtpFailure>) {
+        match sent {
+            Ok(()) => self.recipients.clear(),
+            Err(SmtpFailure::Server(_because)) => {}
+            Err(SmtpFailure::Letter(reply) | SmtpFailure::NoMailbox(reply)) => {
+                if self.recipients.len() < REJECTED_RECIPIENTS_MIN {
+                    self.recipients.insert(to.to_owned());
+                }
+                let words: Vec<&str> = reply.split_whitespace().filter(|word| !word.contains('@')).collect();
+                self.last_reply = words.join(" ");
+            }
+        }
     }
 }
 
@@ -520,6 +583,24 @@ mod tests {
             assert_eq!(errors.iter().filter(|error| matches!(error, SendError::Now { .. })).count(), 5);
             assert_eq!(alone.is_down(), is_outage, "{reply}");
         }
+    }
+
+    #[tokio::test]
+    async fn rejections_of_several_recipients_are_reported_until_an_email_is_accepted() {
+        let server = MockSmtpServer::start(0).await;
+        server.reject_with("554 5.7.1 <cy@example.org>: Access denied");
+        let mailer = Mailer::new(&mailer_options(std::slice::from_ref(&server.url))).unwrap();
+        for name in ["ann", "ann", "bob", "bob", "cy"] {
+            assert_eq!(mailer.persistent_rejection(), None, "before {name}");
+            mailer.send(&sample_email(&format!("{name}@example.org"))).await.unwrap_err();
+        }
+        let reply = mailer.persistent_rejection().unwrap();
+        assert!(reply.contains("554") && reply.contains("Access denied") && !reply.contains('@'), "{reply}");
+        server.accept_next(2);
+        mailer.send_alert(&sample_email("ops@example.org")).await.unwrap();
+        assert_eq!(mailer.persistent_rejection(), Some(reply));
+        mailer.send(&sample_email("ann@example.org")).await.unwrap();
+        assert_eq!(mailer.persistent_rejection(), None);
     }
 
     #[tokio::test]

@@ -17,8 +17,13 @@ const GENERATED_MARKER: &str = "<!-- The rest of this page is generated. Update 
 
 /// Prefixes of the metrics that need an active waiting room, an SMTP server, a backup or HTTPS. `tests/monitoring`
 /// checks them.
-const CONDITIONAL_METRICS: [&str; 4] =
-    ["marquee_waiting_room_", "marquee_email_", "marquee_backup_last_", "marquee_https_certificate_"];
+const CONDITIONAL_METRICS: [&str; 5] = [
+    "marquee_waiting_room_",
+    "marquee_email_send",
+    "marquee_email_servers_",
+    "marquee_backup_last_",
+    "marquee_https_certificate_",
+];
 
 fn repository_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
