@@ -110,6 +110,7 @@ groups:
         expr: |
           marquee_email_servers_available == 0
           and on (job, instance) (marquee_group_emails_queued > 0 and marquee_group_is_leader == 1)
+          or marquee_email_rejected == 1
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} cannot send e-mail through any SMTP server"

@@ -225,6 +225,14 @@ tests:
       - { eval_time: 9m, expr: *firing, exp_samples: [] }
       - { eval_time: 16m, expr: *firing, exp_samples: [{ labels: '{alertname="EmailFailing"}', value: 1 }] }
 
+  - name: the SMTP server rejects every recipient
+    interval: 1m
+    input_series:
+      - { series: 'marquee_email_rejected', values: '0x4 1x10' }
+    promql_expr_test:
+      - { eval_time: 9m, expr: *firing, exp_samples: [] }
+      - { eval_time: 11m, expr: *firing, exp_samples: [{ labels: '{alertname="EmailFailing"}', value: 1 }] }
+
   - name: the e-mail queue never empties
     interval: 1m
     input_series:

@@ -86,6 +86,9 @@ extended_settings! {
     "cluster.organizations.payout_schedule" => payout_schedule: String = String::new();
     /// The session token of temporary S3 credentials.
     "cluster.archive.session_token" => archive_session_token: Option<SecretSource> = None;
+    /// How long a problem must last before the operators are e-mailed. Zero turns these e-mails off.
+    #[serde(with = "crate::duration")]
+    "cluster.mail.alert_after" => alert_after: Duration = Duration::from_secs(300);
     /// Whether the cluster replaces the replicas of dead nodes, and spreads data over new nodes.
     "cluster.repair.enabled" => repair_enabled: bool = false;
     /// How long a node must be unreachable before its replicas are replaced.

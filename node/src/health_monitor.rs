@@ -20,9 +20,10 @@ use marquee_http::monitor::last_backup_time;
 use marquee_ledger::rows_read;
 use marquee_replication::GroupId;
 use marquee_services::NodeServices;
-use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind};
+use marquee_services::cluster::{ExtendedCondition, ExtendedConditionKind, run_alerts};
 use marquee_services::messaging::email_delivery::POSTPONED_REASON;
 use marquee_services::organizations::payment_checks::run_payment_checks;
+use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::messages::{MessageStatus, StoredMessage};
 use tokio::time::{Instant, sleep};
 
@@ -38,6 +39,8 @@ const CERTIFICATE_WARNING_MS: u64 = 7 * 24 * 3_600_000;
 const MIB: u64 = 1 << 20;
 /// The free space that even a node with a small database needs for its log, search index and images.
 const DISK_FREE_BYTES_MIN: u64 = 32 * MIB;
+/// Less free space than this is a notice in the status and a warning in `marquee doctor`.
+pub(crate) const DISK_FREE_BYTES_WANTED: u64 = 1_024 * MIB;
 const EMAIL_DELAY_MS_MAX: u64 = 15 * 60_000;
 /// A long e-mail queue is read less often, which limits the survey to 1,000 e-mails a second.
 const PAUSE_PER_EMAIL: Duration = Duration::from_millis(1);
@@ -90,7 +93,13 @@ pub(crate) async fn run_health_monitor(app: App) {
     };
     let checker = app.replica.context().workers.register(None, "payment-checks");
     let checking = app.stopping.run_until_cancelled(checker.run(|| run_payment_checks(&app)));
-    tokio::join!(worker.run(start), probing, checking);
+    let alerter = app.replica.context().workers.register(None, "alerts");
+    // The alerts get their own task, because they block while they read the disk.
+    let alerting = tokio::spawn(app.stopping.clone().run_until_cancelled_owned({
+        let app = app.clone();
+        async move { alerter.run(|| run_alerts(&app)).await }
+    }));
+    _ = tokio::join!(worker.run(start), probing, checking, alerting);
 }
 
 impl HealthMonitor {
@@ -160,9 +169,19 @@ impl HealthMonitor {
                 .snapshot()
                 .is_ok_and(|state| state.messages().pending_count().is_ok_and(|count| count > 0))
         };
+        let sender = providers.mailer.as_ref().filter(|_mailer| led.iter().any(coverage::has_shards));
+        let mut rejection = sender.and_then(|mailer| mailer.persistent_rejection());
         if providers.mailer.as_ref().is_some_and(|mailer| mailer.is_down()) && led.iter().any(has_queue) {
             add(ConditionKind::EmailDown, Duration::ZERO, 0);
+            rejection = None;
         }
+        let report = |kind: ExtendedConditionKind, details: Option<(u64, &str)>| {
+            let condition = details.map(|(amount, subject)| {
+                ExtendedCondition::new(kind, app.now_ms()).with_amount(amount).with_subject(subject)
+            });
+            app.health().report(kind, Vec::from_iter(condition));
+        };
+        report(ExtendedConditionKind::EmailRejected, rejection.as_deref().map(|reply| (0, reply)));
         let data_dir = &app.settings.storage.data_dir;
         if let Ok(disk) = rustix::fs::statvfs(data_dir) {
             let free = disk.f_bavail.saturating_mul(disk.f_frsize);
@@ -171,7 +190,16 @@ impl HealthMonitor {
             if free < needed.max(DISK_FREE_BYTES_MIN) {
                 add(ConditionKind::DiskLow, Duration::ZERO, free / MIB);
             }
+            report(
+                ExtendedConditionKind::DiskFilling,
+                (free < DISK_FREE_BYTES_WANTED).then_some((free / MIB, "")),
+            );
         }
+        // Only the directory's leader reports this, so that the notice appears once.
+        let lacks_archive = !app.replica.context().has_test_payments()
+            && app.settings().cluster.archive.location.is_none()
+            && led.iter().any(|replica| replica.id() == DIRECTORY_GROUP);
+        report(ExtendedConditionKind::ArchiveNone, lacks_archive.then_some((0, "")));
         let lag = app.archive.lag();
         if lag > ARCHIVE_LAG_MAX {
             add(ConditionKind::ArchiveBehind, lag, 0);

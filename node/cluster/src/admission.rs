@@ -209,6 +209,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::RetainedData(_)
             | ExtendedQuery::ReservationSearch(_)
             | ExtendedQuery::Lookup(_)
+            | ExtendedQuery::OperatorEmails(_)
             | ExtendedQuery::SalesPauses(_) => false,
         }
     }

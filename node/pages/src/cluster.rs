@@ -201,12 +201,7 @@ fn build_page(
         pending,
         is_healthy: cluster.healthy,
         repair,
-        findings: cluster
-            .findings
-            .iter()
-            .chain(&cluster.notices)
-            .map(|finding| FindingView::new(texts, finding))
-            .collect(),
+        findings: cluster.causes().iter().map(|finding| FindingView::new(texts, finding)).collect(),
         regions: regions.collect(),
         groups: cluster.groups.iter().map(|group| GroupView::new(group, &names)).collect(),
         owners: cluster

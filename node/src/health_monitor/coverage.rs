@@ -29,14 +29,17 @@ pub(super) fn report_gaps(app: &App, led: &[Replica]) {
     unarchived.retain(|replica| lacks_archive && is_archived_here(app, replica));
     report(ExtendedConditionKind::ArchiveMissing, unarchived.iter().map(Replica::id).collect());
 
-    // A venue's leader only queues e-mail. The leaders of the account shards send it.
-    let view = context.views.current();
-    let has_shards = |group: GroupId| (0..SHARD_COUNT).any(|shard| view.group_of_shard(shard) == group);
     let lacks_email = is_only_elsewhere(net, EMAIL_GOSSIP_KEY, app.outbox.providers().mailer.is_some());
     report(
         ExtendedConditionKind::EmailMissing,
-        led.iter().filter(|replica| lacks_email && has_shards(replica.id())).map(Replica::id).collect(),
+        led.iter().filter(|replica| lacks_email && has_shards(replica)).map(Replica::id).collect(),
     );
+}
+
+/// A venue's leader only queues e-mail. The leaders of the account shards send it.
+pub(super) fn has_shards(replica: &Replica) -> bool {
+    let view = replica.context().views.current();
+    (0..SHARD_COUNT).any(|shard| view.group_of_shard(shard) == replica.id())
 }
 
 /// Gossips whether this node has a service, and returns whether only other nodes have it.

@@ -59,6 +59,24 @@ impl ReadQuery for SessionCredentialQuery {
     }
 }
 
+/// Lists the e-mail addresses of the operators whose accounts are in the group.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct OperatorEmailsQuery;
+
+impl ReadQuery for OperatorEmailsQuery {
+    type Answer = Vec<String>;
+
+    const READS_MANY: bool = true;
+
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let mut emails = Vec::new();
+        for id in replica.operators()? {
+            emails.extend(state.accounts().account(id)?.map(|account| account.email.as_str().to_owned()));
+        }
+        Ok(emails)
+    }
+}
+
 /// Looks up an account by its normalized e-mail address.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct AccountByEmail(pub String);

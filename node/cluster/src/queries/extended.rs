@@ -124,6 +124,7 @@ extended_queries! {
     WaitingInvoices(super::invoices::IndexedWaitingInvoices),
     ReservationSearch(super::reservations::IndexedReservations),
     Lookup(super::lookup::LookupQuery),
+    OperatorEmails(super::accounts::OperatorEmailsQuery),
 }
 
 impl ExtendedQuery {

@@ -21,7 +21,7 @@ pub use failure::Failure;
 use failure::{from_propose_error, unexpected_answer};
 use marquee_compile_once::compile_once;
 use marquee_ledger::migration::MigrationPhase;
-use marquee_ledger::{FatalError, LedgerNamespace, LedgerSnapshot, Limits, Request, RequestKey};
+use marquee_ledger::{AccountId, FatalError, LedgerNamespace, LedgerSnapshot, Limits, Request, RequestKey};
 use marquee_replication::{
     Group, GroupError, GroupId, GroupNetwork, GroupOptions, LeaderView, Level, NodeId, Store,
 };
@@ -40,7 +40,7 @@ use marquee_state::reviews::{self, Reviews};
 use marquee_state::shards::{self, Shards};
 use marquee_state::support::{self, Support};
 use marquee_state::webhooks::{self, Webhooks};
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 pub use snapshot::Snapshot;
 use tokio::sync::watch;
 
@@ -81,6 +81,7 @@ struct ReplicaInner {
     /// The leader's last reported feature level and limits, if this replica was ever replaced.
     leader_rules: RwLock<(Level, Option<Limits>)>,
     failed_refunds: FailedRefundCache,
+    operators: Mutex<accounts::OperatorCache>,
     pending_keys: pending_keys::PendingKeys,
 }
 
@@ -142,6 +143,7 @@ impl Replica {
             level_max,
             leader_rules: RwLock::new((Level::FIRST, None)),
             failed_refunds: FailedRefundCache::default(),
+            operators: Mutex::default(),
             pending_keys: pending_keys::PendingKeys::default(),
         }));
         replica.0.context.add_replica(replica.clone());
@@ -168,6 +170,17 @@ impl Replica {
 
     pub(crate) fn failed_refund_cache(&self) -> &FailedRefundCache {
         &self.0.failed_refunds
+    }
+
+    /// Returns the operators whose accounts are in this group. Blocks, because it may scan all accounts.
+    ///
+    /// # Errors
+    /// If reading the state fails.
+    pub fn operators(&self) -> Result<Vec<AccountId>, Failure> {
+        let mut cache = self.0.operators.lock();
+        let level = self.feature_level();
+        let state = self.snapshot()?;
+        Ok(state.accounts().cached_operators(&mut cache, level)?)
     }
 
     /// Subscribes to leadership changes.

@@ -247,6 +247,8 @@ fn write_health_metrics(app: &App, text: &mut Exposition) {
     text.gauge("groups_without_archive", help, count("archive-missing"));
     let help = "Groups that this node leads, although only other nodes have an SMTP server.";
     text.gauge("groups_without_email", help, count("email-missing"));
+    let help = "1 if several e-mail recipients in a row were rejected, and none has been accepted since.";
+    text.gauge("email_rejected", help, count("email-down"));
     let help = "Sections of the cluster settings that this node cannot apply.";
     text.gauge("settings_unusable", help, count("settings-unusable"));
     let help = "Gateway accounts whose latest charges on this node were all rejected for reasons other than a decline.";

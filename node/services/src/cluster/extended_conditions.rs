@@ -55,6 +55,14 @@ pub enum ExtendedConditionKind {
     GeoipUnusable,
     /// The node routes clients by location, but the node named in the subject has no coordinates.
     LocationMissing,
+    /// Several recipients in a row were rejected, and none was accepted. The subject is the last reply.
+    EmailRejected,
+    /// The disk has less free space than `marquee doctor` expects. The amount is the free space in MiB.
+    DiskFilling,
+    /// A live installation has no continuous backup.
+    ArchiveNone,
+    /// A live installation cannot e-mail its operators. The subject is what it lacks: `server` or `operator`.
+    AlertsOff,
 }
 
 impl ExtendedConditionKind {
@@ -68,6 +76,10 @@ impl ExtendedConditionKind {
             Self::RepairPaused => ("repair-paused", "finding-repair-paused"),
             Self::RepairBlocked => ("repair-blocked", "finding-repair-blocked"),
             Self::EmailMissing => ("email-missing", "finding-email-missing"),
+            Self::EmailRejected => ("email-down", "finding-email-rejected"),
+            Self::DiskFilling => ("disk-filling", "finding-disk-low"),
+            Self::ArchiveNone => ("archive-none", "finding-archive-none"),
+            Self::AlertsOff => ("alerts-off", "finding-alerts-off"),
             Self::PaymentsRejected => ("payments-rejected", "finding-payments-rejected"),
             Self::CardTesting => ("card-testing", "finding-card-testing"),
             Self::WebhooksMissed => ("webhooks-missed", "finding-webhooks-missed"),
@@ -123,7 +135,10 @@ impl ExtendedCondition {
     }
 
     pub(super) fn is_same_problem(&self, other: &Self) -> bool {
-        (self.kind, self.group, &self.subject) == (other.kind, other.group, &other.subject)
+        // Each rejection may be worded differently.
+        let is_same_subject =
+            self.subject == other.subject || self.kind == ExtendedConditionKind::EmailRejected;
+        (self.kind, self.group) == (other.kind, other.group) && is_same_subject
     }
 
     pub(super) fn to_finding(&self, node: &NodeStatusBody) -> HealthFinding {

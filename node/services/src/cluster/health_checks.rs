@@ -61,6 +61,9 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "settings-file-ignored" => (WARNING, "advice-set-settings"),
         "disk-low" => (WARNING, "advice-disk"),
         "archive-behind" => (WARNING, "advice-archive"),
+        "disk-filling" => (NOTICE, "advice-disk"),
+        "archive-none" => (NOTICE, "advice-continuous-backup"),
+        "alerts-off" => (NOTICE, "advice-alerts"),
         "backup-old" | "backup-none" => (NOTICE, "advice-backup"),
         "two-voters" | "single-replica" => (NOTICE, "advice-add-node"),
         "unbalanced" => (NOTICE, "advice-rebalance"),
@@ -441,14 +444,14 @@ const fn round_down_to_odd(number: usize) -> usize {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use marquee_replication::{NodeId, Quorum};
 
     use super::super::status_types::{FeedPositionBody, HoldLimitsBody, ReplicaStatusBody};
     use super::*;
 
     /// Returns a healthy cluster of three nodes with one group replicated on all of them.
-    fn healthy_cluster() -> ClusterStatusBody {
+    pub(in crate::cluster) fn healthy_cluster() -> ClusterStatusBody {
         let node = |id: &str| NodeStatusBody {
             id: id.to_owned(),
             name: format!("node-{id}"),
@@ -480,7 +483,10 @@ mod tests {
         }
     }
 
-    fn count_voters(cluster: &ClusterStatusBody, group: &GroupStatusBody) -> VoterCount {
+    pub(in crate::cluster) fn count_voters(
+        cluster: &ClusterStatusBody,
+        group: &GroupStatusBody,
+    ) -> VoterCount {
         let voters = group.replicas.iter().filter(|replica| replica.role != "learner");
         let voters = voters.map(|replica| NodeId(replica.node[1..].parse().unwrap())).collect();
         Quorum::new([voters].into()).count(&|voter| {

@@ -1,5 +1,7 @@
 //! The cluster's status and health, for operators.
 
+mod alerts;
+mod causes;
 mod conditions;
 mod extended_conditions;
 mod health_checks;
@@ -8,6 +10,7 @@ mod self_repair;
 mod status_collection;
 pub mod status_types;
 
+pub use alerts::run_alerts;
 pub use conditions::{Condition, ConditionKind, HealthBoard};
 pub use extended_conditions::{ExtendedCondition, ExtendedConditionKind};
 pub use health_checks::rule_finding;

@@ -9,7 +9,7 @@ use marquee_compile_once::compile_once;
 use marquee_config::SignUpMode;
 use marquee_ledger::rows_read;
 use marquee_ledger::{AccountId, OrganizationId};
-use marquee_state::accounts::{Claims, OperatorCache, Role};
+use marquee_state::accounts::{Claims, Role};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
 use marquee_state::catalog::command::Action;
 use marquee_state::levels;
@@ -36,7 +36,6 @@ pub async fn run_application_worker(replica: Replica, sends_email: bool) {
     let worker = replica.register_worker("applications");
     let start = || async {
         let (mut notified, mut next_cleanup) = (BTreeSet::new(), Instant::now() + CLEANUP_INTERVAL);
-        let mut operators = OperatorCache::default();
         loop {
             let started = Instant::now();
             let sends_email = replica.context().setting_or(sends_email, |cluster| cluster.mail.is_enabled());
@@ -49,7 +48,7 @@ pub async fn run_application_worker(replica: Replica, sends_email: bool) {
                     end_abandoned(&replica, replica.now_ms(), sends_email).await?;
                 }
                 if sends_email {
-                    notify_operators(&replica, &mut notified, &mut operators).await?;
+                    notify_operators(&replica, &mut notified).await?;
                 }
                 Ok::<(), WriteError>(())
             };
@@ -121,11 +120,7 @@ fn select(replica: &Replica, is_selected: impl Fn(&Organization) -> bool) -> Vec
 }
 
 /// A new leader repeats the last day's e-mails, whose ids prevent duplicates.
-async fn notify_operators(
-    replica: &Replica,
-    notified: &mut BTreeSet<OrganizationId>,
-    cache: &mut OperatorCache,
-) -> Result<(), Failure> {
+async fn notify_operators(replica: &Replica, notified: &mut BTreeSet<OrganizationId>) -> Result<(), Failure> {
     let since_ms = replica.now_ms().saturating_sub(DAY_MS);
     notified.retain(|id| id.millis() > since_ms);
     let applications = select(replica, |record| {
@@ -136,13 +131,9 @@ async fn notify_operators(
     if applications.is_empty() {
         return Ok(());
     }
-    let (reader, level, mut last_scan) = (replica.clone(), replica.feature_level(), std::mem::take(cache));
-    let lookup = tokio::task::spawn_blocking(rows_read::inherit(move || {
-        let operators = reader.snapshot()?.accounts().cached_operators(&mut last_scan, level)?;
-        Ok::<_, Failure>((operators, last_scan))
-    }));
-    let (operators, last_scan) = lookup.await.map_err(|_cancelled| Failure::Stopping)??;
-    *cache = last_scan;
+    let reader = replica.clone();
+    let lookup = tokio::task::spawn_blocking(rows_read::inherit(move || reader.operators()));
+    let operators = lookup.await.map_err(|_cancelled| Failure::Stopping)??;
     // One operator's unreachable shard must not keep the e-mails from the others.
     let mut result = Ok(());
     for operator in operators {

@@ -68,10 +68,17 @@ fn format_heading(cluster: &ClusterStatus) -> String {
 fn format_findings(cluster: &ClusterStatus) -> String {
     let mut text =
         if cluster.findings.is_empty() { "The cluster is healthy.\n" } else { "DEGRADED:\n" }.to_owned();
-    text.extend(cluster.findings.iter().map(format_finding));
-    if !cluster.notices.is_empty() {
+    let causes = cluster.causes();
+    let (notices, findings): (Vec<_>, Vec<_>) = causes.iter().partition(|cause| cause.severity == "notice");
+    text.extend(findings.into_iter().map(format_finding));
+    if !notices.is_empty() {
         text.push_str("Notices:\n");
-        text.extend(cluster.notices.iter().map(format_finding));
+        text.extend(notices.into_iter().map(format_finding));
+    }
+    if causes.len() < cluster.findings.len() + cluster.notices.len() {
+        text.push_str(
+            "Only the causes are listed. `marquee cluster status --json` also lists their consequences.\n",
+        );
     }
     text
 }

@@ -14,13 +14,12 @@ use super::Target;
 use super::files::nearest_existing;
 use super::report::Finding;
 use crate::cli::format_error_chain;
+use crate::health_monitor::DISK_FREE_BYTES_WANTED;
 use crate::node::{OpenError, load_membership, store_options};
 
 const MIB: u64 = 1 << 20;
 /// Less free space than this is a failure.
 const FREE_BYTES_MIN: u64 = 64 * MIB;
-/// Less free space than this is a warning, however small the database is.
-const FREE_BYTES_WANTED: u64 = 1_024 * MIB;
 /// A slower median is a warning. SSDs stay below it; rotating disks usually do not.
 const FSYNC_TIME_WANTED: Duration = Duration::from_millis(10);
 const FSYNC_SAMPLES: usize = 21;
@@ -109,7 +108,7 @@ pub(super) fn check_disk(target: &Target) -> Vec<Finding> {
 
 fn judge_free_space(free_bytes: u64, state_bytes: u64) -> Finding {
     // `state.redb` doubles in size when it needs more space.
-    let wanted = state_bytes.max(FREE_BYTES_WANTED);
+    let wanted = state_bytes.max(DISK_FREE_BYTES_WANTED);
     let detail = format!("{} MiB free", free_bytes / MIB);
     let fix =
         format!("enlarge the disk or move other files off it, until {} MiB are free", wanted.div_ceil(MIB));

@@ -11,6 +11,7 @@ mod interrupted_moves;
 mod key_rotation;
 mod live_settings;
 mod multi_node;
+mod operator_alerts;
 mod peer_names;
 mod rebalance;
 mod self_repair;

@@ -167,6 +167,18 @@ finding-refunds-failed = Fehlgeschlagene Erstattungen, die noch geschuldet sind:
 finding-disputes-open = Bestellungen mit angefochtener Zahlung: { $amount }. Die älteste Anfechtung betrifft die Bestellung { $order }.
 finding-sales-indexing = Die Gruppe { $group } indiziert noch ältere Verkäufe. Offene Anfechtungen, Suchen und Berichte können unvollständig sein.
 finding-omitted = Weitere nicht aufgeführte Probleme der Art { $code } auf { $id } ({ $name }): { $amount }.
+finding-quorum-lost = Das Quorum ist verloren, weil diese Knoten nicht antworten: { $nodes }. Die Spielstätten und Konten in { $groups } sind nicht verfügbar.
+finding-email-rejected = Der SMTP-Server lehnt die E-Mails von { $id } ({ $name }) ab, sodass keine Tickets per E-Mail ankommen. Letzte Antwort: { $subject }
+finding-archive-none = Das kontinuierliche Backup ist aus. Bei einer Wiederherstellung gingen die Verkäufe seit dem letzten Backup verloren.
+finding-alerts-off = Niemand erhält E-Mails über Probleme, weil { $subject ->
+    [operator] kein Konto die Betreiberrolle hat
+   *[server] kein SMTP-Server eingerichtet ist
+}.
+advice-continuous-backup = Setzen Sie `cluster.archive.location`. Die Schritte stehen in der Installationsanleitung.
+advice-alerts = { $subject ->
+    [operator] Stoppen Sie den Knoten und führen Sie `marquee account create` mit `--role operator` aus.
+   *[server] Setzen Sie `cluster.mail.from` und `cluster.mail.servers` und testen Sie beides mit `marquee mail check --to EMAIL`.
+}
 advice-start-node = Starten Sie die ausgefallenen Knoten oder stellen Sie ihre Netzwerkverbindung wieder her. Ist ein Knoten endgültig verloren, führen Sie `marquee cluster remove NODE --yes` aus.
 advice-recover = Starten Sie die ausgefallenen Knoten; dabei gehen keine Daten verloren. Sind sie endgültig verloren, führen Sie `marquee cluster recover --config FILE --lost NODE…` auf einem verbliebenen vollwertigen Knoten aus.
 advice-box-office = Warten ist meist richtig, denn eine Kasse verkauft und scannt auch offline. Kann sie zurückkehren, der Onlineverkauf aber nicht warten, führen Sie `marquee cluster promote { $node } --accept-loss` aus. Ist sie endgültig verloren, führen Sie `marquee cluster remove { $node } --accept-loss` aus.
@@ -183,10 +195,10 @@ advice-restore = Stellen Sie ein Backup wieder her, das `marquee backup verify` 
 advice-runbook = Das Vorgehen steht im Runbook unter { $code }.
 advice-gateway = Prüfen Sie die Statusseite des Anbieters, den API-Schlüssel und ausgehendes HTTPS von diesem Knoten. Zahlungen werden automatisch wiederholt.
 advice-gateway-limit = Bitten Sie den Zahlungsanbieter um ein höheres Ratenlimit. Weitere Knoten helfen nicht.
-advice-email = Suchen Sie im Log dieses Knotens nach SMTP-Fehlern und führen Sie dort `marquee mail check` aus. Der Versand wird drei Tage lang wiederholt.
+advice-email = Suchen Sie im Log dieses Knotens nach SMTP-Fehlern und führen Sie dort `marquee mail check --to EMAIL` aus. Der Versand wird drei Tage lang wiederholt.
 advice-adopt-settings = Führen Sie `marquee cluster settings adopt` auf dem Knoten mit den richtigen Werten aus.
 advice-set-settings = Übernehmen Sie die Werte mit `marquee cluster settings set`, oder machen Sie die Änderungen rückgängig und starten Sie den Knoten neu.
-advice-disk = Vergrößern Sie die Festplatte oder verschieben Sie Backups und andere Dateien auf eine andere.
+advice-disk = Vergrößern Sie die Festplatte oder verschieben Sie Backups und andere Dateien auf eine andere, bis mindestens 1 GiB frei ist.
 advice-archive = Suchen Sie im Log dieses Knotens nach `failed to archive`. Führen Sie `marquee backup` aus, bis die Archivierung wieder läuft.
 advice-https = Ersetzen Sie die Zertifikatsdateien; der Knoten lädt sie ohne Neustart. Suchen Sie bei ACME im Log dieses Knotens nach dem Fehler der Erneuerung.
 advice-backup = Führen Sie regelmäßig `marquee backup` aus und prüfen Sie den Exit-Status, oder richten Sie das kontinuierliche Backup ein.
@@ -245,7 +257,7 @@ launch-brand-text = Wählen Sie den Namen, das Logo und die Farbe, die Käufer s
 launch-legal = Firmenangaben und Rechtstexte ergänzen
 launch-legal-text = Käufer sehen sie an der Kasse. Es fehlt noch:
 launch-mail = E-Mail einrichten
-launch-mail-text = Tickets, Einladungen und neue Passwörter brauchen einen SMTP-Server. Füllen Sie diesen Abschnitt aus:
+launch-mail-text = Tickets, Einladungen, neue Passwörter und Störungsmeldungen brauchen einen SMTP-Server. Füllen Sie diesen Abschnitt aus:
 launch-gateway = Stripe verbinden
 launch-gateway-text = Beginnen Sie mit Ihren Testschlüsseln von Stripe. Füllen Sie diesen Abschnitt aus:
 launch-seller = Den ersten Veranstalter freigeben

@@ -164,6 +164,18 @@ finding-refunds-failed = Failed refunds that are still owed: { $amount }. The ol
 finding-disputes-open = Orders with an open dispute: { $amount }. The oldest dispute concerns order { $order }.
 finding-sales-indexing = Group { $group } is still indexing older sales. Open disputes, searches and reports may be incomplete.
 finding-omitted = Further { $code } problems on { $id } ({ $name }) that are not listed: { $amount }.
+finding-quorum-lost = The quorum is lost, because these nodes are not responding: { $nodes }. The venues and accounts in { $groups } are unavailable.
+finding-email-rejected = The SMTP server rejects the e-mails of { $id } ({ $name }), so buyers get no tickets by e-mail. Last reply: { $subject }
+finding-archive-none = Continuous backup is off, so a restore would lose the sales since the last backup.
+finding-alerts-off = Nobody is e-mailed about problems, because { $subject ->
+    [operator] no account has the operator role
+   *[server] no SMTP server is configured
+}.
+advice-continuous-backup = Set `cluster.archive.location`. The deployment guide has the steps.
+advice-alerts = { $subject ->
+    [operator] Stop the node, and run `marquee account create` with `--role operator`.
+   *[server] Set `cluster.mail.from` and `cluster.mail.servers`, and test them with `marquee mail check --to EMAIL`.
+}
 advice-start-node = Start the nodes that are down, or restore their network connection. If a node is permanently lost, run `marquee cluster remove NODE --yes`.
 advice-recover = Start the nodes that are down, which loses no data. If they are permanently lost, run `marquee cluster recover --config FILE --lost NODE…` on a surviving full node.
 advice-box-office = Waiting is usually right, because an offline box office keeps selling and scanning. If it may return but online sales cannot wait, run `marquee cluster promote { $node } --accept-loss`. If it is permanently lost, run `marquee cluster remove { $node } --accept-loss`.
@@ -180,10 +192,10 @@ advice-restore = Restore from a backup that passes `marquee backup verify`. Read
 advice-runbook = For the procedure, see { $code } in the runbook.
 advice-gateway = Check the gateway’s status page, the API key, and outbound HTTPS from that node. Payments are retried automatically.
 advice-gateway-limit = Ask the gateway for a higher rate limit. More nodes do not help.
-advice-email = Look for SMTP errors in that node’s log, and run `marquee mail check` there. E-mails are retried for three days.
+advice-email = Look for SMTP errors in that node’s log, and run `marquee mail check --to EMAIL` there. E-mails are retried for three days.
 advice-adopt-settings = Run `marquee cluster settings adopt` on the node that has the correct values.
 advice-set-settings = Apply the values with `marquee cluster settings set`, or undo the edits and restart that node.
-advice-disk = Enlarge the disk, or move backups and other files off it.
+advice-disk = Enlarge the disk, or move backups and other files off it, until at least 1 GiB is free.
 advice-archive = Search that node’s log for `failed to archive`. Run `marquee backup` until archiving resumes.
 advice-https = Replace the certificate files; the node loads them without a restart. With ACME, look for the renewal error in that node’s log.
 advice-backup = Run `marquee backup` regularly and check its exit status, or configure continuous backup.
@@ -245,7 +257,7 @@ launch-brand-text = Choose the name, logo and color that buyers see.
 launch-legal = Add your company details and legal pages
 launch-legal-text = Buyers see them at checkout. Still missing:
 launch-mail = Set up e-mail
-launch-mail-text = Tickets, invitations and password resets need an SMTP server. Fill in this section:
+launch-mail-text = Tickets, invitations, password resets and alerts about problems need an SMTP server. Fill in this section:
 launch-gateway = Connect Stripe
 launch-gateway-text = Start with your Stripe test keys. Fill in this section:
 launch-seller = Approve the first organizer

@@ -167,6 +167,18 @@ finding-refunds-failed = Reembolsos fallidos que aún se deben: { $amount }. El 
 finding-disputes-open = Pedidos con una disputa abierta: { $amount }. La disputa más antigua es del pedido { $order }.
 finding-sales-indexing = El grupo { $group } todavía está indexando ventas anteriores. Las disputas abiertas, las búsquedas y los informes pueden estar incompletos.
 finding-omitted = Otros problemas de tipo { $code } en { $id } ({ $name }) que no aparecen en la lista: { $amount }.
+finding-quorum-lost = Se ha perdido el cuórum porque estos nodos no responden: { $nodes }. Los recintos y las cuentas de { $groups } no están disponibles.
+finding-email-rejected = El servidor SMTP rechaza los correos de { $id } ({ $name }), por lo que las entradas no llegan por correo. Última respuesta: { $subject }
+finding-archive-none = La copia de seguridad continua está desactivada, por lo que una restauración perdería las ventas posteriores a la última copia.
+finding-alerts-off = Nadie recibe correos sobre los problemas porque { $subject ->
+    [operator] ninguna cuenta tiene el rol de operador
+   *[server] no hay ningún servidor SMTP configurado
+}.
+advice-continuous-backup = Defina `cluster.archive.location`. Los pasos están en la guía de despliegue.
+advice-alerts = { $subject ->
+    [operator] Detenga el nodo y ejecute `marquee account create` con `--role operator`.
+   *[server] Defina `cluster.mail.from` y `cluster.mail.servers`, y pruébelos con `marquee mail check --to EMAIL`.
+}
 advice-start-node = Inicie los nodos caídos o restablezca su conexión de red. Si un nodo se ha perdido definitivamente, ejecute `marquee cluster remove NODE --yes`.
 advice-recover = Inicie los nodos caídos; así no se pierden datos. Si se han perdido definitivamente, ejecute `marquee cluster recover --config FILE --lost NODE…` en un nodo completo que siga activo.
 advice-box-office = Normalmente conviene esperar, porque una taquilla sin conexión sigue vendiendo y escaneando. Si puede volver pero la venta en línea no puede esperar, ejecute `marquee cluster promote { $node } --accept-loss`. Si se ha perdido definitivamente, ejecute `marquee cluster remove { $node } --accept-loss`.
@@ -183,10 +195,10 @@ advice-restore = Restaure una copia de seguridad que supere `marquee backup veri
 advice-runbook = Para el procedimiento, consulte { $code } en el manual de operaciones.
 advice-gateway = Compruebe la página de estado de la pasarela, la clave de API y el HTTPS saliente de ese nodo. Los pagos se reintentan automáticamente.
 advice-gateway-limit = Pida a la pasarela un límite de solicitudes más alto. Añadir nodos no ayuda.
-advice-email = Busque errores SMTP en el registro de ese nodo y ejecute allí `marquee mail check`. Los correos se reintentan durante tres días.
+advice-email = Busque errores SMTP en el registro de ese nodo y ejecute allí `marquee mail check --to EMAIL`. Los correos se reintentan durante tres días.
 advice-adopt-settings = Ejecute `marquee cluster settings adopt` en el nodo que tenga los valores correctos.
 advice-set-settings = Aplique los valores con `marquee cluster settings set`, o deshaga los cambios y reinicie ese nodo.
-advice-disk = Amplíe el disco o mueva a otro las copias de seguridad y otros archivos.
+advice-disk = Amplíe el disco o mueva a otro las copias de seguridad y otros archivos hasta que quede al menos 1 GiB libre.
 advice-archive = Busque `failed to archive` en el registro de ese nodo. Ejecute `marquee backup` hasta que se reanude el archivado.
 advice-https = Sustituya los archivos del certificado; el nodo los carga sin reiniciarse. Con ACME, busque el error de renovación en el registro de ese nodo.
 advice-backup = Ejecute `marquee backup` con regularidad y compruebe su código de salida, o configure la copia de seguridad continua.
@@ -248,7 +260,7 @@ launch-brand-text = Elija el nombre, el logotipo y el color que ven los comprado
 launch-legal = Añadir los datos de la empresa y los textos legales
 launch-legal-text = Los compradores los ven al pagar. Todavía falta:
 launch-mail = Configurar el correo electrónico
-launch-mail-text = Las entradas, las invitaciones y el cambio de contraseña necesitan un servidor SMTP. Complete esta sección:
+launch-mail-text = Las entradas, las invitaciones, el cambio de contraseña y los avisos de problemas necesitan un servidor SMTP. Complete esta sección:
 launch-gateway = Conectar Stripe
 launch-gateway-text = Empiece con sus claves de prueba de Stripe. Complete esta sección:
 launch-seller = Aprobar al primer organizador
