@@ -26,7 +26,9 @@ use marquee_cluster::rpc::{HttpRequest, Reply, RpcRequest};
 use marquee_cluster::trace;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::accounts::EmailAddress;
+use marquee_state::catalog::command::{CreatedEntity, Outcome};
 use marquee_state::directory::DIRECTORY_GROUP;
+use marquee_state::organizations::Permission;
 use marquee_state::partition::Partition;
 use tokio::time::Instant;
 use tower::ServiceExt;
@@ -133,12 +135,29 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
                 }
             }
             let mut response = route_to_leader(front, servers, found, owner, parts, body).await;
+            let edits_catalog = found.route.permission == Some(Permission::EditCatalog);
+            let created = if edits_catalog { created_entity(response.headers()) } else { None };
+            if let Some(created) = created {
+                // The client's next request may refer to it, and be handled here.
+                app.replica.context().await_catalog_update(&Outcome::Created(vec![created])).await;
+            }
             for cookie in changed {
                 response.headers_mut().append(header::SET_COOKIE, cookie);
             }
             response
         }
     }
+}
+
+/// Returns the catalog entity that the `Location` of an API response names.
+fn created_entity(headers: &HeaderMap) -> Option<CreatedEntity> {
+    let path = headers.get(header::LOCATION)?.to_str().ok()?.strip_prefix("/v1/")?;
+    let (_collection, id) = path.split_once('/')?;
+    id.parse()
+        .map(CreatedEntity::Performance)
+        .or_else(|_other| id.parse().map(CreatedEntity::Event))
+        .or_else(|_other| id.parse().map(CreatedEntity::Hall))
+        .ok()
 }
 
 /// Returns whether the request is for a waiting room's queue and this node has the key that the venue's leader uses.

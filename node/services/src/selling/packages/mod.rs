@@ -18,6 +18,7 @@ use marquee_ledger::packages::{
 use marquee_ledger::{
     EventId, ExtendedCommand, ExtendedOutcome, PackageId, PerformanceId, RequestKey, levels,
 };
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
@@ -36,6 +37,8 @@ use super::baskets::basket_problem;
 use crate::{NodeServices, Problem, RequestContext, access, kinds};
 
 const LIST_TIMEOUT: Duration = Duration::from_millis(500);
+/// An unknown performance with an older id does not exist, so no request waits for it.
+const CATALOG_LAG_MAX_MS: u64 = 60_000;
 
 /// The recent results of [`listed_packages`], by venue and event.
 pub(super) struct EventPackages(Cache<(u32, EventId), Vec<PackageOffer>>);
@@ -155,6 +158,12 @@ pub async fn save_package(
         seller = Some(authorize_package(context, Permission::EditCatalog, id).await?.package.seller);
     }
     definition.check()?;
+    // A performance that was just created through another node may not have arrived yet.
+    let is_recent = |id: &&PerformanceId| context.now_ms().abs_diff(id.millis()) < CATALOG_LAG_MAX_MS;
+    let recent: Vec<&PerformanceId> = definition.performances.iter().filter(is_recent).collect();
+    let has_all =
+        |catalog: &CatalogIndex| recent.iter().all(|id| catalog.performance_or_draft(**id).is_some());
+    context.replica().context().await_catalog(&has_all).await;
     for performance in &definition.performances {
         context.selling().performance_or_draft(*performance).ok_or(PackageRefusal::InvalidPerformances)?;
         let owner =
