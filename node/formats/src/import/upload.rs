@@ -1,12 +1,13 @@
 //! Restricts the import of an uploaded file to what its sender may edit, and to what fits in one request.
 
 use std::fmt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Hall};
 use marquee_state::organizations::{Grant, Resource, is_hall_shared_with};
+use rustix::time::{ClockId, clock_gettime};
 
 use super::builder::{ImportBuilder, ImportContext};
 use super::input::note_at;
@@ -20,7 +21,7 @@ use crate::jsonld::{self, JsonLdParams};
 pub const UPLOAD_BYTES_MAX: usize = 4 << 20;
 /// Maximum number of performances, and of events, in an uploaded file.
 pub const UPLOAD_ITEMS_MAX: usize = 1_000;
-/// Maximum time to parse an uploaded file. Its size does not bound this, because rules expand to many dates.
+/// Maximum CPU time to parse an uploaded file. Its size does not bound this, because rules expand to many dates.
 const PARSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum size of the data that an upload expands to, as counted by [`UploadScope::charge`]. Planning and the
 /// response take about four times as much.
@@ -52,7 +53,7 @@ impl ImportInput {
         }
         let scope = UploadScope {
             grant: Some(grant),
-            deadline: Some(Instant::now() + PARSE_TIMEOUT),
+            deadline: Some(thread_cpu_time() + PARSE_TIMEOUT),
             expanded_bytes: 0,
         };
         let intake = ImportBuilder::with_scope(context, &source.name, scope);
@@ -76,11 +77,17 @@ impl ImportInput {
     }
 }
 
+/// Unlike the wall clock, this does not count a busy machine against the file.
+fn thread_cpu_time() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
+}
+
 /// The restrictions on an import. The default, for the command line, has none.
 #[derive(Clone, Copy, Default)]
 pub(super) struct UploadScope<'g> {
     grant: Option<&'g Grant>,
-    deadline: Option<Instant>,
+    /// A value of [`thread_cpu_time`].
+    deadline: Option<Duration>,
     expanded_bytes: usize,
 }
 
@@ -105,7 +112,7 @@ impl UploadScope<'_> {
                 "the file expands to more than {mebibytes} MiB of events, dates and prices: split it"
             ));
         }
-        if self.deadline.is_some_and(|deadline| Instant::now() >= deadline) {
+        if self.deadline.is_some_and(|deadline| thread_cpu_time() >= deadline) {
             return Some("the file takes too long to read: split it, or remove past series".to_owned());
         }
         (self.is_upload() && events > UPLOAD_ITEMS_MAX)
