@@ -26,7 +26,8 @@ use marquee_node::machine::{ChangePublisher, GroupStateMachine, PublicChange, Pu
 use marquee_node::node::{Node, confirm_clock};
 use marquee_replication::trust::Validity;
 use marquee_replication::{
-    GroupId, LogContents, Machine as _, StateInspection, StoreOptions, inspect_log, inspect_state,
+    GroupId, LogContents, Machine as _, StateInspection, StoreOptions, applied_index, inspect_log,
+    inspect_state,
 };
 use marquee_state::sales_index::SalesIndex;
 use redb::backends::InMemoryBackend;
@@ -214,7 +215,10 @@ fn recorded_logs_replay_to_the_same_hashes() {
             let (_held, recorded) = recording.open_state("stopped", node);
             for group in list_groups(&recorded) {
                 all.insert(group);
-                let log = recording.read_log("stopped", node, group);
+                let mut log = recording.read_log("stopped", node, group);
+                // The node that stops last can append an entry that no quorum is left to commit.
+                let applied = applied_index(&recorded, group).unwrap();
+                log.entries.retain(|entry| entry.at.index <= applied);
                 // A replica that started from a snapshot lacks the start of the log.
                 if log.first > 0 {
                     continue;
