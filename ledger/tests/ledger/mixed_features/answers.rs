@@ -10,7 +10,7 @@ use marquee_ledger::pricing::Question;
 use marquee_ledger::{Command, ExtendedCommand, OrderId};
 
 use super::online::ORGANIZER;
-use super::transactions::NEWEST_LEVEL;
+use super::transactions::final_level;
 use super::world::World;
 use super::{Action, STEPS, selected_seeds, take_steps};
 use crate::fixture::PERFORMANCE;
@@ -46,7 +46,7 @@ fn a_sequence_that_once_failed_passes() {
 
 /// Returns the number of corrections.
 fn run_sequence(seed: u64) -> usize {
-    let (mut world, mut expected) = (World::new(seed, NEWEST_LEVEL, true), Expected::new());
+    let (mut world, mut expected) = (World::new(seed, final_level(seed), true), Expected::new());
     world.seize_allotment();
     Arc::make_mut(world.terms.rules.as_mut().unwrap()).questions.push(Question {
         key: "diet".to_owned(),

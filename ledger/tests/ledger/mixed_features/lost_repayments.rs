@@ -7,7 +7,7 @@ use super::gateway::{ItemKind, Stage};
 use super::oracle::Invariant;
 use super::policy::{Agreed, ChainHistory, Intent, Step};
 use super::staff::bank_payment;
-use super::transactions::NEWEST_LEVEL;
+use super::transactions::final_level;
 use super::world::{Method, World};
 use super::{Action, selected_seeds, take_steps};
 
@@ -100,7 +100,7 @@ fn sequences_that_lose_an_order_with_its_repayment_keep_its_prices() {
     ];
     let mut has_restored = false;
     for seed in selected_seeds() {
-        let mut world = World::new(seed, NEWEST_LEVEL, true);
+        let mut world = World::new(seed, final_level(seed), true);
         world.seize_allotment();
         world.take_backup().unwrap();
         for actions in stages {

@@ -27,7 +27,7 @@
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
-//! | [`transactions`] | the sequences at the newest feature level |
+//! | [`transactions`] | the sequences at the newest feature level, and at the latest release's |
 //! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`], [`lost_repayments`], [`performances`] | the actions that this level adds |
 //! | [`books`], [`policy`], [`reports`] | its oracle: the sums of the transactions, the seller's rules, and the reports |
 //! | [`opening_books`] | its expected amounts at the upgrade |

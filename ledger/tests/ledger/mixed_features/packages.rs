@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use marquee_ledger::basket::PlacedBasket;
 use marquee_ledger::command::OrderRequest;
 use marquee_ledger::packages::{PackageAction, PackageRefusal, Renewal, RenewalStatus};
-use marquee_ledger::{Command, ExtendedCommand, HoldId, OrderId, Refusal};
+use marquee_ledger::{Command, ExtendedCommand, HoldId, Level, OrderId, Refusal, levels};
 
 use super::coverage::Seeds;
-use super::transactions::NEWEST_LEVEL;
+use super::transactions::final_level;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::{MINUTE_MS, Shop, basket, seat_request};
 use crate::fixture;
@@ -126,7 +126,7 @@ fn random_sequences_sell_only_complete_sets_and_keep_subscribers_seats() {
             epoch: 0,
             reached: BTreeSet::new(),
         };
-        model.shop.0.level = NEWEST_LEVEL;
+        model.shop.0.level = final_level(seed);
         for step in 0..STEPS {
             if step == RENEWAL_STEP {
                 model.open_renewals();
@@ -196,7 +196,8 @@ impl Model {
         let mut set = Set::new(&held.ok()?, &dates, seat);
         // The single prices are 10.00, 20.00 and 30.00 in each season. Half a cent goes to the first choice.
         let [first, second] = dates.map(|date| date as i64 % 3 + 1);
-        set.lines[0].share = (2 * 2_501 * first + first + second) / (2 * (first + second));
+        let weighted = (2 * 2_501 * first + first + second) / (2 * (first + second));
+        set.lines[0].share = if self.shop.0.level < levels::WHOLE_PURCHASES { 1_251 } else { weighted };
         set.lines[1].share = 2_501 - set.lines[0].share;
         self.sets.push(set);
         Some(())
@@ -329,6 +330,7 @@ impl Model {
 
     /// Ending a subscription withdraws its open renewal, and does not reopen the renewal that it completed.
     fn refund_remaining(&mut self) -> Option<()> {
+        self.require_level(levels::WHOLE_PURCHASES)?;
         let index = self.pick(|set| set.is_paid && set.has_seats())?;
         let set = &mut self.sets[index];
         let first = set.placed.as_ref()?.first_order;
@@ -361,6 +363,7 @@ impl Model {
 
     /// Staff swap a date for any other that the set lacks. A series keeps its last performance.
     fn swap_date(&mut self) -> Option<()> {
+        self.require_level(levels::SUBSCRIBER_MOVES)?;
         let index = self.pick(|set| set.is_paid && set.has_seats())?;
         let lines = &self.sets[index].lines;
         let line = self.rng.usize(..lines.len());
@@ -374,6 +377,7 @@ impl Model {
 
     /// Moves the dates that were not swapped, and an open renewal unless it is being paid.
     fn move_subscriber(&mut self) -> Option<()> {
+        self.require_level(levels::SUBSCRIBER_MOVES)?;
         let index = self.pick(|set| set.is_paid && set.has_seats() && set.renewable_seat.is_some())?;
         let seat = self.rng.u32(..SEATS);
         let set = &self.sets[index];
@@ -414,6 +418,10 @@ impl Model {
         self.subscribers[known].kept_dates =
             self.remaining(3).into_iter().filter(|date| self.is_free(*date, seat)).collect();
         self.reach("RenewalMoved")
+    }
+
+    fn require_level(&self, level: Level) -> Option<()> {
+        (self.shop.0.level >= level).then_some(())
     }
 
     fn cancel_performance(&mut self) -> Option<()> {

@@ -10,7 +10,7 @@ use super::checkout::TIER_DISCOUNT;
 use super::coverage::Seeds;
 use super::quotes::quote_key;
 use super::rounding::WHOLE;
-use super::transactions::NEWEST_LEVEL;
+use super::transactions::final_level;
 use super::world::World;
 use super::{Action, RECOVERY_ACTIONS, SEARCH_SEQUENCES_MAX, STEPS, selected_seeds, take_steps};
 use crate::fixture::{NAMESPACE, PERFORMANCE};
@@ -63,7 +63,7 @@ fn random_sequences_sell_exactly_the_limited_quantities() {
 }
 
 fn run_sequence(seed: u64) -> World {
-    let (mut world, mut limits) = (World::new(seed, NEWEST_LEVEL, true), QuantityLimits::default());
+    let (mut world, mut limits) = (World::new(seed, final_level(seed), true), QuantityLimits::default());
     world.seize_allotment();
     limits.set_tier("Tier", Some(QUANTITY));
     limits.set_add_on("park", Some(QUANTITY));

@@ -11,6 +11,7 @@ use marquee_ledger::order::OrderStatus;
 use marquee_ledger::packages::{PackageAction, PackageKind, PackageRefusal};
 
 use super::coverage::Seeds;
+use super::transactions::final_level;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::performance;
 use crate::gift_cards::SELLER;
@@ -27,7 +28,8 @@ fn random_sequences_at_a_till_return_each_part_to_its_source() {
         |seed| {
             let mut rng = fastrand::Rng::with_seed(seed);
             let mut reached: BTreeSet<&str> = BTreeSet::new();
-            let mut till = BasketTill::open_at_newest_level();
+            let mut till = BasketTill::open();
+            till.0.0.level = final_level(seed);
             let mut definition = series_definition();
             definition.kind = PackageKind::Choice { min_events: 2 };
             till.0.change_package(CHOICE, PackageAction::Save { seller: SELLER, definition }).unwrap();

@@ -1,4 +1,4 @@
-//! The sequences at the newest feature level. Some start at a lower level, and in some only buyers act.
+//! The sequences at the newest feature level and at the latest release's. Some start at a lower level, and in some only buyers act.
 
 use marquee_ledger::{Level, levels};
 
@@ -9,6 +9,8 @@ use super::{
 };
 
 pub(super) const NEWEST_LEVEL: Level = levels::WHOLE_PURCHASES;
+/// Clusters run at this level until their last node is upgraded.
+const RELEASED_LEVEL: Level = Level(20);
 const STEPS: usize = 90;
 
 const TRANSACTION_ACTIONS: &[(u32, Action)] = &[
@@ -93,21 +95,30 @@ fn sequences_that_once_failed_pass() {
         2_006_765, 2_007_963, 2_010_766, 2_017_463, 3_001_346, 4_005_246, 4_009_503, 4_013_900, 4_014_563,
         4_015_555, 4_016_811, 4_017_095,
     ] {
-        let world = run_sequence(seed);
+        let world = run_sequence_at(seed, NEWEST_LEVEL, &[]);
         assert!(world.violations.is_empty(), "{:#?}", world.violations);
     }
+}
+
+/// Returns the feature level at which a sequence ends. No other choice of a sequence uses this modulus.
+pub(super) const fn final_level(seed: u64) -> Level {
+    if seed % 13 < 4 { RELEASED_LEVEL } else { NEWEST_LEVEL }
 }
 
 pub(super) fn run_sequence(seed: u64) -> World {
     run_sequence_with(seed, &[])
 }
 
-/// Like [`run_sequence`], with `further` actions once the newest feature level applies.
+/// Like [`run_sequence`], with `further` actions once the final feature level applies.
 pub(super) fn run_sequence_with(seed: u64, further: &[(u32, Action)]) -> World {
+    run_sequence_at(seed, final_level(seed), further)
+}
+
+fn run_sequence_at(seed: u64, last_level: Level, further: &[(u32, Action)]) -> World {
     let level = match seed % 7 {
         0 => [levels::WAITING_ROOMS, levels::ORGANIZATIONS, levels::ROLLBACK_PAUSES][(seed % 3) as usize],
         1 | 2 => levels::ORDER_LINES,
-        _ => NEWEST_LEVEL,
+        _ => last_level,
     };
     let (mut world, mut first_step) = (World::new(seed, level, true), 0);
     let is_online = seed % 5 < 2;
@@ -126,7 +137,7 @@ pub(super) fn run_sequence_with(seed: u64, further: &[(u32, Action)]) -> World {
         }
         world.reached.clear();
         world.ledger.now_ms += 1;
-        world.upgrade();
+        world.upgrade(last_level);
         world.convert_purchase();
         world.check_out();
     }

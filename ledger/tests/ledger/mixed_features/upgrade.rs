@@ -4,7 +4,7 @@ use marquee_ledger::change::OutboxTask;
 use marquee_ledger::commerce::OrderAccount;
 use marquee_ledger::order::GatewayRefundState;
 use marquee_ledger::terms::Terms;
-use marquee_ledger::{Command, Order, levels};
+use marquee_ledger::{Command, Level, Order, levels};
 
 use super::books::{OpenBalances, OrderBooks, journal_rows};
 use super::checkout::sales_rules;
@@ -12,15 +12,14 @@ use super::codes::create_codes;
 use super::counter::{BRANCH_TILL, OPENING_FLOAT};
 use super::oracle::Invariant;
 use super::policy::Intent;
-use super::transactions::NEWEST_LEVEL;
 use super::world::World;
 use crate::fixture::PERFORMANCE;
 
 impl World {
     /// Opens the books with the [model's amounts](super::opening_books), which the conversion must produce too.
-    pub(super) fn upgrade(&mut self) {
+    pub(super) fn upgrade(&mut self, level: Level) {
         let (orders, tasks) = (self.all_orders(), self.all_tasks());
-        let earlier = std::mem::replace(&mut self.ledger.level, NEWEST_LEVEL);
+        let earlier = std::mem::replace(&mut self.ledger.level, level);
         self.upgraded_at_ms = self.ledger.now_ms;
         for till in &mut self.counters.tills {
             till.before_upgrade = [till.drawer - OPENING_FLOAT, till.terminal];

@@ -1,7 +1,7 @@
 //! Corrections and payouts by staff, some of which the ledger must refuse.
 
 use marquee_ledger::cards::{BalanceCorrection, CardAction, CardCommand, CardPayout};
-use marquee_ledger::{AccountId, ExtendedCommand};
+use marquee_ledger::{AccountId, ExtendedCommand, levels};
 
 use super::model::{Model, VISIT_VALUE};
 use crate::fixture::VENUE;
@@ -39,6 +39,7 @@ impl Model {
 
     /// Returns a card, the balance that staff saw, and an amount. The balance may be outdated, and the amount negative.
     fn choose_adjustment(&mut self) -> Option<(usize, i64, i64)> {
+        self.require_level(levels::CARD_CORRECTIONS)?;
         let card = self.rng.choice(0..self.cards.len())?;
         let seen = self.balance(card).max(0) + i64::from(self.rng.u8(..5) == 0);
         let amount = if self.cards[card].is_pass {

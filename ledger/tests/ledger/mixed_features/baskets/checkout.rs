@@ -8,7 +8,7 @@ use marquee_ledger::ids::CardId;
 use marquee_ledger::office::till::Tender;
 use marquee_ledger::office::till_basket::{BasketItem, BasketSale, BasketTrade};
 use marquee_ledger::packages::PackageRefusal;
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Outcome, Refusal};
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Outcome, Refusal, levels};
 
 use super::model::{Basket, CARD_PRICE, Channel, GIFT_CARD, Line, Model, PASS, SEATS, VISIT_VALUE};
 use crate::baskets::{MINUTE_MS, PRICES, basket, by_transfer, performance, seat_request};
@@ -197,7 +197,13 @@ impl Model {
     }
 
     fn price(&self, mut lines: Vec<Line>, entered: &[usize]) -> Option<Basket> {
-        let fee = if lines.iter().any(|line| line.performance == 0) { 100 } else { 0 };
+        let mut fees = [100, 0];
+        if self.ledger().level < levels::WHOLE_PURCHASES {
+            fees[1] = lines.iter().filter(|line| !line.is_card()).map(|line| line.price).sum::<i64>() / 10;
+        } else {
+            lines.iter_mut().filter(|line| line.performance == 1).for_each(|line| line.fee = line.price / 10);
+        }
+        let fee = lines.iter().filter_map(|line| fees.get(line.performance).copied()).max().unwrap_or(0);
         lines.iter_mut().for_each(|line| line.pass = None);
         for &card in entered {
             let is_pass = self.cards[card].is_pass;

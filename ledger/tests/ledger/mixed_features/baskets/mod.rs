@@ -19,6 +19,7 @@ use marquee_ledger::order::RefundStatus;
 
 use self::model::{Channel, Model};
 use super::coverage::Seeds;
+use super::transactions::NEWEST_LEVEL;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::{PRICES, performance};
 
@@ -79,12 +80,13 @@ fn random_sequences_book_each_basket_completely_and_refund_each_part_to_its_sour
         "ConcurrentCorrection",
         "PaidOut",
         "AdjustedCardKept",
+        "ReleasedLevel",
     ];
     let actions: Vec<Action> =
         ACTIONS.iter().flat_map(|(weight, action)| std::iter::repeat_n(*action, *weight)).collect();
     // The audits make a sequence slow, so by default only as many run as the goals need.
     let selected = if std::env::var_os("MIXED_SEQUENCES").is_some() { selected_seeds() } else { 0..0 };
-    let seeds = Seeds { selected, known: &[19, 21, 23, 24, 31, 37], search_max: SEARCH_SEQUENCES_MAX };
+    let seeds = Seeds { selected, known: &[0, 19, 21, 23, 24, 31, 37], search_max: SEARCH_SEQUENCES_MAX };
     seeds.assert_reach(&goals, |seed| {
         let mut model = Model::new(seed);
         for _step in 0..STEPS {
@@ -98,6 +100,7 @@ fn random_sequences_book_each_basket_completely_and_refund_each_part_to_its_sour
             }
         }
         model.go_live();
+        model.reach("ReleasedLevel", model.ledger().level < NEWEST_LEVEL);
         model.reached
     });
 }

@@ -6,11 +6,12 @@ use marquee_ledger::card_products::{CardProduct, CardProductKind};
 use marquee_ledger::cards::CardState;
 use marquee_ledger::ids::CardId;
 use marquee_ledger::order::GatewayRefundState;
-use marquee_ledger::{EventId, ExtendedCommand, HoldId, OrderId};
+use marquee_ledger::{EventId, ExtendedCommand, HoldId, Level, OrderId};
 
 use crate::baskets::{Shop, performance, terms};
 use crate::fixture::{TestLedger, VENUE};
 use crate::gift_cards::SELLER;
+use crate::mixed_features::transactions::final_level;
 use crate::office::basket_till::BasketTill;
 
 pub(super) const SEATS: u32 = 7;
@@ -39,7 +40,7 @@ pub(super) struct Basket {
     pub(super) payer: Option<OrderId>,
     pub(super) channel: Channel,
     pub(super) is_paid: bool,
-    /// The fixed order fee, which the lines share.
+    /// The order fee that the lines share.
     pub(super) fee: i64,
     /// Each gift card with the part that has not returned to it.
     pub(super) parts: Vec<(usize, i64)>,
@@ -64,6 +65,8 @@ pub(super) struct Line {
     pub(super) performance: usize,
     pub(super) seat: u32,
     pub(super) price: i64,
+    /// The percentage fee, at the levels at which it stays with its performance.
+    pub(super) fee: i64,
     pub(super) is_in_series: bool,
     pub(super) pass: Option<usize>,
     pub(super) hold: HoldId,
@@ -91,6 +94,7 @@ impl Line {
             performance,
             seat,
             price,
+            fee: 0,
             is_in_series: false,
             pass: None,
             hold: HoldId(0),
@@ -103,10 +107,9 @@ impl Line {
         self.performance >= GIFT_CARD
     }
 
-    /// Returns the price, or the surcharge if a pass pays, with the percentage fee of the second performance.
+    /// Returns the price, or the surcharge if a pass pays, with the line's own fee.
     pub(super) fn money(&self) -> i64 {
-        let fee = if self.performance == 1 { self.price / 10 } else { 0 };
-        fee + if self.pass.is_some() { (self.price - COVERED_PRICE).max(0) } else { self.price }
+        self.fee + if self.pass.is_some() { (self.price - COVERED_PRICE).max(0) } else { self.price }
     }
 }
 
@@ -131,7 +134,7 @@ impl Basket {
         self.lines.iter_mut().for_each(|line| line.is_live = is_live);
     }
 
-    /// Returns the price of the remaining lines. The fixed fee stays while there is a ticket.
+    /// Returns the price of the remaining lines. The shared fee stays while there is a ticket.
     pub(super) fn worth(&self) -> i64 {
         let live = self.lines.iter().filter(|line| line.is_live);
         let prices: i64 = live.map(|line| line.money() + line.pass.map_or(0, |_pass| VISIT_VALUE)).sum();
@@ -158,7 +161,8 @@ impl Basket {
 
 impl Model {
     pub(super) fn new(seed: u64) -> Self {
-        let mut till = BasketTill::open_at_newest_level();
+        let mut till = BasketTill::open();
+        till.0.0.level = final_level(seed);
         let gift_card = CardProductKind::GiftCard { suggested: vec![CARD_PRICE], min: 100, max: 10_000 };
         let pass = CardProductKind::Pass {
             visits: 3,
@@ -188,6 +192,10 @@ impl Model {
 
     pub(super) fn shop(&mut self) -> &mut Shop {
         &mut self.till.0
+    }
+
+    pub(super) fn require_level(&self, level: Level) -> Option<()> {
+        (self.ledger().level >= level).then_some(())
     }
 
     pub(super) fn ledger(&self) -> &TestLedger {

@@ -3,13 +3,14 @@
 use marquee_ledger::cards::CreditSource;
 use marquee_ledger::command::Secret;
 use marquee_ledger::ids::CardId;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, Refusal};
+use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, Refusal, levels};
 
 use super::model::Model;
 use crate::packages::remaining_dates::remaining;
 
 impl Model {
     pub(super) fn refund_remaining(&mut self) -> Option<()> {
+        self.require_level(levels::WHOLE_PURCHASES)?;
         let index = self
             .pick(|paid| paid.is_paid && !paid.is_disputed() && paid.lines.iter().any(|line| line.is_live))?;
         let lines = self.baskets[index].lines.clone();
