@@ -21,6 +21,7 @@ use crate::{
 };
 
 mod account_variants;
+mod all_requests;
 mod balance;
 mod connected_accounts;
 mod refund_history;
