@@ -1,7 +1,7 @@
 //! A minimal keep-alive HTTP/1.1 client connection that sends one request at a time.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -49,6 +49,8 @@ pub struct Connection {
     stream: TcpStream,
     address: SocketAddr,
     host: String,
+    /// An `X-Forwarded-For` header line, or nothing.
+    forwarded_for: String,
     output: Vec<u8>,
     /// Receive buffer, which holds the response body.
     input: Vec<u8>,
@@ -63,7 +65,13 @@ impl Connection {
     pub async fn open(address: SocketAddr) -> io::Result<Self> {
         let stream = connect(address).await?;
         let host = address.to_string();
-        Ok(Self { stream, address, host, output: Vec::new(), input: Vec::new(), usable: true })
+        let forwarded_for = String::new();
+        Ok(Self { stream, address, host, forwarded_for, output: Vec::new(), input: Vec::new(), usable: true })
+    }
+
+    /// Sends the following requests as a proxy would for this client.
+    pub(super) fn forward_for(&mut self, client: Ipv4Addr) {
+        self.forwarded_for = format!("x-forwarded-for: {client}\r\n");
     }
 
     /// Returns whether another request can be sent.
@@ -79,6 +87,8 @@ impl Connection {
     /// connection is no longer usable.
     pub async fn exchange(&mut self, request: &Request<'_>) -> Result<HttpResponse<'_>, ExchangeError> {
         request.write(&self.host, &mut self.output);
+        let headers_at = find_bytes(&self.output, b"\r\n").map_or(0, |line_end| line_end + 2);
+        self.output.splice(headers_at..headers_at, self.forwarded_for.bytes());
         self.usable = false;
         if self.was_closed() {
             self.stream = connect(self.address).await?;

@@ -1,6 +1,7 @@
 //! The requests of one simulated customer.
 
 use std::fmt::Write as _;
+use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
 use super::connection::{Connection, ExchangeError};
@@ -95,6 +96,9 @@ impl<'a> Customer<'a> {
 
     /// Performs the operation of the run's `nth` customer.
     pub async fn run(&mut self, nth: u64, errand: CustomerTask) -> CustomerResult {
+        // A waiting room recognizes a guest by IP address. A node that trusts 127.0.0.1 as a proxy sees one for each
+        // customer. They are loopback addresses, so `limits.loopback_exempt` covers them.
+        self.connection.forward_for(Ipv4Addr::from_bits(0x7f80_0000 | (nth as u32 & 0x007f_ffff)));
         let held = match self.hold(nth).await {
             Ok(held) => held,
             Err(ended) => return ended,
