@@ -136,11 +136,7 @@ impl TasteProfile {
         if self.events.is_empty() && self.people.is_empty() && self.venues.is_empty() {
             return candidates.to_vec();
         }
-        let takes_place = |shown: &&Arc<Performance>| {
-            shown.status == PerformanceStatus::Scheduled
-                && is_free(shown.id)
-                && !self.booked.contains(&shown.id)
-        };
+        let takes_place = |shown: &&Arc<Performance>| self.can_recommend(shown, &is_free);
         let km = |shown: &Performance| Some(near?.distance_km(catalog.venue_point(shown.venue)?));
         let nearest = |event: EventId| {
             let firsts = catalog
@@ -214,6 +210,10 @@ impl TasteProfile {
         picked
     }
 
+    fn can_recommend(&self, shown: &Performance, is_free: &impl Fn(PerformanceId) -> bool) -> bool {
+        shown.status == PerformanceStatus::Scheduled && !self.booked.contains(&shown.id) && is_free(shown.id)
+    }
+
     fn score_candidate(
         &self,
         catalog: &CatalogIndex,
@@ -225,7 +225,7 @@ impl TasteProfile {
         let start_ms = u64::try_from(candidate.next_start?.as_millisecond()).ok()?;
         let performance = catalog
             .showtimes_at(event.id, VenueId(candidate.key.at), start_ms)
-            .find(|shown| !self.booked.contains(&shown.id) && is_free(shown.id))?;
+            .find(|shown| self.can_recommend(shown, is_free))?;
         let at = catalog.venue_point(performance.venue);
         let distance_km = from.point.zip(at).map(|(from, at)| from.distance_km(at));
         let is_near = distance_km.is_some_and(|km| km <= DEFAULT_RADIUS_KM);

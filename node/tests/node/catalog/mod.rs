@@ -5,6 +5,7 @@ mod browsing;
 mod demo_import;
 mod demo_search;
 pub(crate) mod editing;
+mod feed_cache;
 pub(crate) mod import_files;
 pub(crate) mod import_limits;
 mod import_notations;

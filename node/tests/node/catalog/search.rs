@@ -49,13 +49,13 @@ pub(crate) async fn wait_for_index(show: &SalesFixture, is_so: impl AsyncFn() ->
         .expect("the index catches up with the catalog");
 }
 
-async fn apply_catalog_action(house: &TestNode, action: Action) -> Outcome {
+pub(super) async fn apply_catalog_action(house: &TestNode, action: Action) -> Outcome {
     let by = Actor { account: ORGANIZER, operator: false };
     house.app.replica.submit_catalog(None, Command { by, action }).await.unwrap().unwrap()
 }
 
 /// Creates an event with one performance in the fixture's first hall.
-async fn create_event_on_sale(show: &SalesFixture, facts: EventDetails) -> EventId {
+pub(super) async fn create_event_on_sale(show: &SalesFixture, facts: EventDetails) -> EventId {
     let house = &show.house;
     let events = vec![(None, facts)];
     let Outcome::Created(made) = apply_catalog_action(house, Action::CreateEvents { events }).await else {
@@ -71,7 +71,12 @@ async fn create_event_on_sale(show: &SalesFixture, facts: EventDetails) -> Event
     event
 }
 
-fn build_event_facts(title: &str, kind: EventKind, performers: &[&str], genres: &[&str]) -> EventDetails {
+pub(super) fn build_event_facts(
+    title: &str,
+    kind: EventKind,
+    performers: &[&str],
+    genres: &[&str],
+) -> EventDetails {
     let listed = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
     EventDetails {
         kind,

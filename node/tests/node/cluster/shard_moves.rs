@@ -101,6 +101,12 @@ async fn account_keeps_its_data_and_concurrent_writes_when_its_shard_moves() {
         };
         with_timeout("a response", send(cluster.address(node), request)).await
     };
+    // Node 1 handles these writes, and node 2 must drop its cached feed.
+    for (method, is_personal) in [("PUT", true), ("DELETE", false)] {
+        assert_eq!(send_as_ann(2, "GET", "/v1/feed", Value::Null).await.json()["personal"], !is_personal);
+        send_as_ann(2, method, "/v1/accounts/me/follows/performer/solo", Value::Null).await;
+        assert_eq!(send_as_ann(2, "GET", "/v1/feed", Value::Null).await.json()["personal"], is_personal);
+    }
     let question = json!({"subject": "No ticket", "message": "I paid."});
     let conversation = send_as_ann(1, "POST", "/v1/support", question).await.json();
     let conversation = format!("/v1/support/{}", conversation["id"].as_str().unwrap());
