@@ -6,6 +6,7 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use marquee_cluster::confinement::is_remote_box_office;
 use marquee_cluster::identity::ClusterMembership;
+use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::net::PeerLiveness;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::{divergence_repair, migration, placeholder_events, rebalancer, self_repair};
@@ -120,6 +121,12 @@ impl GroupWorkers {
                 replica.clone(),
                 *replicas_wanted,
             ));
+        }
+        if let Some(ClusterServices { peers, .. }) = cluster
+            && replica.id() == DIRECTORY_GROUP
+            && self.has_offices
+        {
+            self.spawn(pending_cancellations::run_cancellation_worker(Arc::clone(peers), replica.clone()));
         }
         // A simulated node runs the controller only if its scenario enables it from the start.
         if let Some(ClusterServices { peers, .. }) = cluster

@@ -239,6 +239,9 @@ pub(crate) const HOST_REPLACEMENTS: Level = Level(20);
 /// Actions can cover a whole purchase, and events have a note for visitors.
 pub const WHOLE_PURCHASES: Level = marquee_ledger::levels::WHOLE_PURCHASES;
 
+/// The directory's leader carries out the cancellation of a move whose source was offline.
+pub const PENDING_CANCELLATIONS: Level = Level(21);
+
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
 pub const LEVEL_GOSSIP_KEY: &str = "level";

@@ -10,6 +10,7 @@
 //! | `next_step` | decides the leader's next action for a venue |
 //! | `coordinator` | drives one attempt to move a venue |
 //! | `cancellation` | ends a move whose destination may be unreachable |
+//! | `pending_cancellations` | cancels or reverses a move once its source is reachable again |
 //! | `batch` | reads the data to send, in batches |
 //! | `progress` | tracks progress for operators |
 //! | `standby` | waits until a box office's standby has the venue |
@@ -27,6 +28,7 @@ pub mod conflicts;
 mod coordinator;
 pub mod drill;
 pub mod next_step;
+pub mod pending_cancellations;
 pub mod progress;
 pub mod restored;
 pub mod standby;

@@ -4,12 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use marquee_cluster::migration::cancellation::decide_move;
+use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::migration::standby::has_cutover;
 use marquee_cluster::planning::PlanError;
 use marquee_cluster::queries::venues::VenueStateQuery;
+use marquee_cluster::replica::Failure;
 use marquee_ledger::migration::{HandoverPoint, MoveDecision};
-use marquee_replication::GroupId;
+use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, Command, ExtendedCommand, GroupKind, Placement};
+use marquee_state::levels;
 use tokio::time::{Instant, sleep};
 
 use super::OperatorContext;
@@ -34,7 +37,17 @@ impl OperatorContext<'_> {
         let Placement { venue, group, .. } = placement;
         // Proposing `Pending` returns the decision without making one.
         let proposed = if query.plan { MoveDecision::Pending } else { MoveDecision::Cancel };
-        let decision = decide_move(&self.app.replica, group, venue, placement.epoch + 1, proposed).await?;
+        let can_defer = self.view.is_box_office(NodeId(group.0)) && self.has_pending_cancellations();
+        if can_defer && self.app.is_box_office_only(venue) {
+            return self.defer_cancellation(placement, destination, query).await;
+        }
+        let decision = match decide_move(&self.app.replica, group, venue, placement.epoch + 1, proposed).await
+        {
+            Err(Failure::NotHome { .. } | Failure::OutcomeUnknown) if can_defer => {
+                return self.defer_cancellation(placement, destination, query).await;
+            }
+            result => result?,
+        };
         if let Some(MoveDecision::HandOver(handover)) = decision {
             self.check_is_offline_office(placement, destination)?;
             if query.plan {
@@ -58,6 +71,36 @@ impl OperatorContext<'_> {
         );
         let step =
             PlanStepBody { to: Some(group.to_string()), ..PlanStepBody::with_text("move-canceled", words) };
+        Ok(ChangePlanBody { decided: !query.plan, steps: vec![step], warnings: Vec::new() })
+    }
+
+    /// Returns whether every node that can lead the directory carries out pending cancellations.
+    pub(super) fn has_pending_cancellations(&self) -> bool {
+        self.app.replica.feature_level() >= levels::PENDING_CANCELLATIONS
+            && !self.app.is_confined_box_office()
+    }
+
+    /// Records the cancellation as pending, because the source cannot decide now.
+    async fn defer_cancellation(
+        &self,
+        placement: Placement,
+        destination: GroupId,
+        query: &VenueMoveQuery,
+    ) -> Result<ChangePlanBody, Problem> {
+        let Placement { venue, group, .. } = placement;
+        if !query.plan {
+            pending_cancellations::request(&self.app.replica, placement).await?;
+            tracing::info!(account = %self.by.account, venue, "operator canceled a venue move; waiting for its source");
+        }
+        let words = format!(
+            "The box office of {group} is offline, so the cancellation is pending. When it reconnects, the move of venue \
+             {venue} to {destination} is canceled. If the venue is handed over first, it moves back to {group}."
+        );
+        // The step has no destination, because clients wait for the venue to arrive there.
+        let step = PlanStepBody {
+            group: Some(group.to_string()),
+            ..PlanStepBody::with_text("move-cancel-pending", words)
+        };
         Ok(ChangePlanBody { decided: !query.plan, steps: vec![step], warnings: Vec::new() })
     }
 

@@ -1,15 +1,16 @@
 //! Moving venues between groups.
 
 use axum::extract::State;
+use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::migration::progress::{MovePhase, MoveProgress};
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_cluster::self_repair::pin_manual_change;
 use marquee_ledger::VenueId;
 use marquee_replication::GroupId;
-use marquee_services::cluster::LEADER_TIMEOUT;
+use marquee_services::cluster::{LEADER_TIMEOUT, waiting_cancellations};
 use marquee_state::directory::{Command, Placement};
 use marquee_state::quoted::QuotedText;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::status_types::{ChangePlanBody, VenueMoveBody};
@@ -43,10 +44,25 @@ pub(super) struct VenueMoveQuery {
     only_if_idle: bool,
 }
 
+/// Progress of a venue move.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = VenueMove)]
+pub(super) struct MoveStatusBody {
+    /// The venue's placement and the move's progress.
+    #[serde(flatten)]
+    #[schema(inline)]
+    progress: VenueMoveBody,
+    /// The group of the box office that a pending cancellation waits for. The venue stays in that group or moves back
+    /// to it. Null if no cancellation is pending, or if the directory has no leader.
+    #[schema(example = "g3")]
+    cancellation_waits_for: Option<String>,
+}
+
 /// Move a venue to another group
 ///
 /// Sales continue during the move, apart from the final handover, which takes longer with more orders. The move
-/// resumes automatically after a failure, or times out. To cancel it, move the venue to its current group.
+/// resumes automatically after a failure, or times out. To cancel it, move the venue to its current group. If that
+/// is an offline box office, the cancellation stays pending until it reconnects, or until you request another move.
 #[utoipa::path(
     post, path = routes::VENUE_MOVE_POST.path, tag = "cluster", request_body = VenueMoveForm,
     params(("id" = String, Path, description = "The venue's number, id or unique name"), VenueMoveQuery),
@@ -71,6 +87,9 @@ pub(super) async fn move_venue(
         return Ok(axum::Json(office.cancel_move(placement, destination, &query).await?));
     }
     let plan = office.make_plan(|situation| situation.move_venue(venue, to))?;
+    if !query.plan && !query.only_if_idle && office.has_pending_cancellations() {
+        pending_cancellations::withdraw(&app.replica, venue).await?;
+    }
     if plan.steps.is_empty() {
         return Ok(axum::Json(ChangePlanBody::new(&plan, &office.view, !query.plan)));
     }
@@ -93,13 +112,13 @@ pub(super) async fn move_venue(
 #[utoipa::path(
     get, operation_id = "read_move", path = routes::VENUE_MOVE.path, tag = "cluster",
     params(("id" = String, Path, description = "The venue's number, id or unique name")),
-    responses((status = 200, description = "The progress of the move", body = VenueMoveBody)),
+    responses((status = 200, description = "The progress of the move", body = MoveStatusBody)),
 )]
 pub(super) async fn read_move_progress(
     State(app): State<App>,
     PathName(name): PathName,
     caller: Caller,
-) -> Result<axum::Json<VenueMoveBody>, Problem> {
+) -> Result<axum::Json<MoveStatusBody>, Problem> {
     let office = OperatorContext::authorize(&app, &caller)?;
     let venue = resolve_venue_number(&app, &name)?;
     let placement = office.view.placements().get(&venue);
@@ -119,12 +138,15 @@ pub(super) async fn read_move_progress(
             .ok()?
             .ok()?
     });
-    let reports = futures_util::future::join_all(asked).await;
+    let (reports, pending) = tokio::join!(futures_util::future::join_all(asked), waiting_cancellations(&app));
     let current = reports.into_iter().flatten().filter(|progress| is_current(progress, placement));
     // Only the source knows that it is still deleting rows.
     let progress = current
         .max_by_key(|progress| (progress.epoch, progress.attempt, progress.phase == MovePhase::Clearing));
-    Ok(axum::Json(VenueMoveBody::new(placement, progress)))
+    Ok(axum::Json(MoveStatusBody {
+        progress: VenueMoveBody::new(placement, progress),
+        cancellation_waits_for: pending.get(&venue).map(ToString::to_string),
+    }))
 }
 
 /// Returns whether `progress` agrees with the directory. A node keeps its last record of a move after it has lost

@@ -44,6 +44,7 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "no-quorum" => (CRITICAL, "advice-recover"),
         "solo-away" => (CRITICAL, "advice-box-office"),
         "venue-frozen" => (CRITICAL, "advice-frozen-venue"),
+        "move-cancel-pending" => (NOTICE, "advice-pending-cancellation"),
         "removal-unfinished" => (WARNING, "advice-finish-removal"),
         "commits-stalled" => (CRITICAL, "advice-runbook"),
         "email-missing" | "payments-blocked" => (CRITICAL, "advice-runbook"),
@@ -191,6 +192,16 @@ pub(super) fn frozen_venue_finding(venue: u32, source: GroupId, destination: Gro
     HealthFinding {
         venue: Some(venue),
         ..new_finding("venue-frozen", "finding-venue-frozen", &named).with_group(&source)
+    }
+}
+
+/// Builds the finding for a cancellation that waits for the source of its move.
+pub(super) fn pending_cancellation_finding(venue: u32, source: GroupId) -> HealthFinding {
+    let source = source.to_string();
+    let named = [("group", source.as_str()), ("venue", &venue.to_string())];
+    HealthFinding {
+        venue: Some(venue),
+        ..new_finding("move-cancel-pending", "finding-move-cancel-pending", &named).with_group(&source)
     }
 }
 

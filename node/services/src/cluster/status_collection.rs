@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use futures_util::{FutureExt, StreamExt, stream};
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::divergence_repair;
+use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::migration::progress::MovePhase;
 use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::placement_check::{self, PlacementProblem};
@@ -93,6 +94,10 @@ pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usi
     }
     findings.extend(health_checks::check_sellers(&context.copy.read(), services.replica().clock_ms()));
     findings.extend(frozen_venues(context, &view).boxed().await);
+    let cancellations = waiting_cancellations(services).await.into_iter();
+    findings.extend(
+        cancellations.map(|(venue, source)| health_checks::pending_cancellation_finding(venue, source)),
+    );
     let problems = placement_problems(services, &cluster.groups).await;
     findings.extend(problems.iter().map(health_checks::placement_finding));
     findings.extend(services.health().findings(services, &cluster));
@@ -168,6 +173,19 @@ async fn frozen_venues(context: &NodeContext, view: &DirectoryView) -> Vec<Healt
         is_stuck.then(|| health_checks::frozen_venue_finding(placement.venue, placement.group, destination))
     });
     checks.buffered(MAX_CONCURRENT_QUERIES).filter_map(std::future::ready).collect().await
+}
+
+/// Returns the venues whose move has a pending cancellation, each with the group that it waits for. The result is empty
+/// if the directory's leader does not respond in time.
+#[compile_once]
+pub async fn waiting_cancellations(services: &dyn NodeServices) -> BTreeMap<u32, GroupId> {
+    let context = services.replica().context();
+    let has_box_office = context.views.current().groups().values().any(|group| group.kind == GroupKind::Solo);
+    if !has_box_office || services.is_confined_box_office() {
+        return BTreeMap::new();
+    }
+    let pending = tokio::time::timeout(LEADER_TIMEOUT, pending_cancellations::list_pending(context)).await;
+    pending.ok().and_then(Result::ok).unwrap_or_default()
 }
 
 /// Compares the directory with the data of the groups whose leaders have just responded.

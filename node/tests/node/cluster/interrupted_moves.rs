@@ -1,8 +1,9 @@
-//! A move whose destination, a box office, goes offline after it has applied the cutover.
+//! Moves that an offline box office interrupts, as their source or after it has applied the cutover.
 
 use std::process::ExitCode;
 use std::time::Duration;
 
+use marquee_cluster::migration::pending_cancellations;
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{Command, OrderId, Outcome, Request};
@@ -25,6 +26,62 @@ async fn the_source_takes_a_venue_back_and_merges_the_box_offices_sale() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_standby_that_has_the_cutover_supplies_the_takeover() {
     Box::pin(assert_takeover_keeps_all_sales(true)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cancellation_waits_for_an_offline_source_and_reverses_a_handover() {
+    let trio = ThreeNodeCluster::with_unreplicated_box_office().await;
+    let on_sale = trio.put_on_sale_in(BOX_OFFICE_NODE, 1).await;
+    let venue = on_sale.venue.partition();
+    let mut cluster = BoxOfficeCluster { trio, on_sale };
+    let order = cluster.buy(1, 0).await;
+    let placement = |app: &App| app.replica.context().views.current().placements()[&venue];
+    let is_back_at = |epoch| {
+        move |app: &App| {
+            placement(app)
+                == directory::Placement { epoch, ..directory::Placement::initial(venue, OFFICE_GROUP) }
+        }
+    };
+
+    // The destination stays down, so that the cancellation comes before any handover.
+    cluster.trio.town.stop(2).await;
+    cluster.trio.town.stop(BOX_OFFICE_NODE).await;
+    cluster.trio.wait_until("the box office is offline", |app| app.is_box_office_only(venue)).await;
+    cluster.trio.begin_move(&cluster.on_sale, 1, 2).await;
+    cluster.trio.wait_until("the move is known", |app| placement(app).moving_to.is_some()).await;
+    let number = venue.to_string();
+    let cancel = ["move", number.as_str(), "--to", "g3"];
+    assert_eq!(cluster.run_cli(1, &[&cancel[..], &["--plan"][..]].concat()).await, ExitCode::SUCCESS);
+    assert_pending(&cluster, false).await;
+    assert_eq!(cluster.run_cli(1, &cancel).await, ExitCode::SUCCESS);
+    assert_pending(&cluster, true).await;
+    cluster.trio.begin_move(&cluster.on_sale, 1, 2).await;
+    assert_pending(&cluster, false).await;
+    assert_eq!(cluster.run_cli(1, &cancel).await, ExitCode::SUCCESS);
+    cluster.trio.town.start(BOX_OFFICE_NODE).await;
+    cluster.trio.wait_until("the move is canceled", is_back_at(1)).await;
+    assert_pending(&cluster, false).await;
+
+    // This cancellation reaches the source after the handover.
+    cluster.trio.town.start(2).await;
+    let before = placement(cluster.trio.town.app(1));
+    cluster.trio.move_venue(&cluster.on_sale, 2).await;
+    pending_cancellations::request(&cluster.trio.town.app(1).replica, before).await.unwrap();
+    cluster.trio.wait_until("the venue has moved back", is_back_at(3)).await;
+    assert_pending(&cluster, false).await;
+    assert_eq!(cluster.get_order(1, &order).await["status"], "booked");
+    cluster.buy(1, 1).await;
+    cluster.trio.close().await;
+}
+
+/// Asserts whether the move's progress and the cluster status report a pending cancellation.
+async fn assert_pending(cluster: &BoxOfficeCluster, is_pending: bool) {
+    let path = format!("/v1/cluster/venues/{}/move", cluster.on_sale.venue);
+    let progress = cluster.send_as_operator(1, "GET", &path, &Value::Null).await.json();
+    assert_eq!(progress["cancellation_waits_for"], json!(is_pending.then_some("g3")), "{progress}");
+    let status = cluster.send_as_operator(1, "GET", "/v1/cluster", &Value::Null).await.json();
+    let mut notices = status["notices"].as_array().unwrap().iter();
+    assert_eq!(notices.any(|notice| notice["code"] == "move-cancel-pending"), is_pending, "{status}");
 }
 
 async fn assert_takeover_keeps_all_sales(has_standby: bool) {

@@ -87,6 +87,7 @@ finding-no-home = { $group } hat keinen Leader. Für ihre Spielstätten können 
 finding-home-silent = Der Leader von { $group }, { $node }, meldet seinen Status nicht.
 finding-solo-away = Die Kasse { $node } antwortet nicht. Die Spielstätten von { $group } verkaufen deshalb nicht online.
 finding-venue-frozen = Spielstätte { $venue } verkauft nicht, weil ihr Umzug von { $group } nach { $to } unterbrochen wurde.
+finding-move-cancel-pending = Der Abbruch des Umzugs von Spielstätte { $venue } wartet auf die Kasse von { $group }.
 finding-removal-unfinished = Die Kasse { $node } wurde entfernt, aber ihre Gruppe { $group } ist noch nicht aufgelöst.
 finding-no-quorum = { $group } hat seine Mehrheit verloren: { $there } von { $all } Stimmberechtigten { $there ->
     [one] antwortet
@@ -183,6 +184,7 @@ advice-start-node = Starten Sie die ausgefallenen Knoten oder stellen Sie ihre N
 advice-recover = Starten Sie die ausgefallenen Knoten; dabei gehen keine Daten verloren. Sind sie endgültig verloren, führen Sie `marquee cluster recover --config FILE --lost NODE…` auf einem verbliebenen vollwertigen Knoten aus.
 advice-box-office = Warten ist meist richtig, denn eine Kasse verkauft und scannt auch offline. Kann sie zurückkehren, der Onlineverkauf aber nicht warten, führen Sie `marquee cluster promote { $node } --accept-loss` aus. Ist sie endgültig verloren, führen Sie `marquee cluster remove { $node } --accept-loss` aus.
 advice-frozen-venue = Verbinden Sie die Knoten von { $to } wieder oder brechen Sie den Umzug mit `marquee cluster move { $venue } --to { $group }` ab.
+advice-pending-cancellation = Verbinden Sie die Kasse wieder. Die Spielstätte bleibt dann in { $group } oder zieht dorthin zurück.
 advice-finish-removal = Führen Sie `marquee cluster remove { $node } --accept-loss` aus.
 advice-check-node = Falls das anhält, prüfen Sie Netzwerk, Festplatte und CPU-Last der Knoten dieser Gruppe.
 advice-wait = Warten Sie, bis die Daten kopiert sind. Falls das anhält, lesen Sie das Log des Leaders der Gruppe.

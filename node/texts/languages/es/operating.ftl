@@ -87,6 +87,7 @@ finding-no-home = { $group } no tiene líder, por lo que no se pueden vender ent
 finding-home-silent = El líder de { $group }, { $node }, no informa de su estado.
 finding-solo-away = La taquilla { $node } no responde, por lo que los recintos de { $group } no venden en línea.
 finding-venue-frozen = El recinto { $venue } no vende porque se interrumpió su traslado de { $group } a { $to }.
+finding-move-cancel-pending = La cancelación del traslado del recinto { $venue } espera a la taquilla de { $group }.
 finding-removal-unfinished = La taquilla { $node } se retiró, pero su grupo { $group } todavía existe.
 finding-no-quorum = { $group } ha perdido su quórum: { $there ->
     [one] responde { $there }
@@ -183,6 +184,7 @@ advice-start-node = Inicie los nodos caídos o restablezca su conexión de red. 
 advice-recover = Inicie los nodos caídos; así no se pierden datos. Si se han perdido definitivamente, ejecute `marquee cluster recover --config FILE --lost NODE…` en un nodo completo que siga activo.
 advice-box-office = Normalmente conviene esperar, porque una taquilla sin conexión sigue vendiendo y escaneando. Si puede volver pero la venta en línea no puede esperar, ejecute `marquee cluster promote { $node } --accept-loss`. Si se ha perdido definitivamente, ejecute `marquee cluster remove { $node } --accept-loss`.
 advice-frozen-venue = Reconecte los nodos de { $to } o cancele el traslado con `marquee cluster move { $venue } --to { $group }`.
+advice-pending-cancellation = Reconecte la taquilla. El recinto se quedará entonces en { $group } o volverá allí.
 advice-finish-removal = Ejecute `marquee cluster remove { $node } --accept-loss`.
 advice-check-node = Si persiste, compruebe la red, el disco y la carga de CPU de los nodos del grupo.
 advice-wait = Espere a que se copien los datos. Si persiste, lea el registro del líder del grupo.

@@ -83,6 +83,9 @@ impl StepRunner<'_> {
         if started.steps.is_empty() && before.moving_to.is_none() {
             return Ok(());
         }
+        if let Some(pending) = started.steps.iter().find(|step| step.kind == "move-cancel-pending") {
+            return Err(CliError::new(format!("{} Then run this command again", pending.words)));
+        }
         let destination = started.steps.into_iter().find_map(|step| step.to).or(before.moving_to);
         let mut deadline = move_deadline(venue);
         loop {
