@@ -317,7 +317,9 @@ impl ScanForm {
             &self.performance_ids,
             self.passed_at_ms(),
         )?;
-        Ok(claims.ok_or(Denial::Forged))
+        // Only its order can verify a series barcode, and a restore or a takeover may have lost that order.
+        let is_series = SeriesTicket::first_ticket(barcode).is_some();
+        Ok(claims.ok_or(if is_series { Denial::Unknown } else { Denial::Forged }))
     }
 }
 

@@ -57,6 +57,8 @@ async fn one_barcode_admits_once_to_each_performance() {
         clerk.scan(json!({"code": barcode, "performance_ids": [show.performance]})).await,
         "other_date"
     );
+    let never_stored = format!("S{}{}", "7".repeat(32), &barcode[33..]);
+    assert_eq!(clerk.scan(json!({"code": never_stored})).await, "unknown", "its order may have been lost");
     for (index, date) in dates.into_iter().enumerate() {
         let ticket = &bookings[index]["tickets"][0];
         for (code, result) in
