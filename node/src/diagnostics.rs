@@ -1,5 +1,6 @@
-//! The facts that only a running node knows, which it reports to `marquee doctor` over the control socket.
+//! The facts that only a running node knows, which it reports to local commands over the control socket.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use marquee_cluster::timekeeper::Timekeeper;
@@ -22,6 +23,17 @@ pub(crate) struct Diagnostics {
     pub(crate) clock_needs_confirmation: bool,
     /// Ids of the peers that the node considers alive.
     pub(crate) live_peers: Vec<u64>,
+    /// `None` unless the node is a confined box office.
+    pub(crate) box_office: Option<BoxOfficeStatus>,
+}
+
+/// A confined box office's view of itself.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct BoxOfficeStatus {
+    /// Whether it reaches a full node.
+    pub(crate) is_connected: bool,
+    /// The names of the venues that it sells, by number.
+    pub(crate) venues: BTreeMap<u32, String>,
 }
 
 /// A socket that a node listens on.
@@ -43,6 +55,23 @@ impl Diagnostics {
             clock_correction_ms: keeper.correction_ms(),
             clock_needs_confirmation: keeper.needs_confirmation(),
             live_peers,
+            box_office: app.is_confined_box_office().then(|| BoxOfficeStatus::collect(app)),
+        }
+    }
+}
+
+impl BoxOfficeStatus {
+    fn collect(app: &App) -> Self {
+        let view = app.replica.context().views.current();
+        let catalog = app.replica.catalog_cache().read();
+        let venues = catalog.venues_all().map(|venue| (venue.id.partition(), venue.facts.name.clone()));
+        Self {
+            is_connected: app
+                .net
+                .iter()
+                .flat_map(|net| net.live_peers())
+                .any(|peer| !view.is_box_office(peer)),
+            venues: venues.filter(|(venue, _name)| view.group_of_venue(*venue) == app.replica.id()).collect(),
         }
     }
 }

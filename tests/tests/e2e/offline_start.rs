@@ -64,6 +64,15 @@ impl Machine {
         node
     }
 
+    async fn wait_for_status(&self, exit_code: i32, text: &str) {
+        poll_until(text, async || {
+            let output = self.try_marquee("cluster status");
+            (output.status.code() == Some(exit_code) && decode_utf8(&output.stdout).contains(text))
+                .then_some(())
+        })
+        .await;
+    }
+
     async fn wait_for_live_node(&self, address: &str) {
         poll_until(address, async || {
             let status: Value =
@@ -106,8 +115,10 @@ async fn nodes_start_without_a_route_and_reconnect_from_another_ip_address() {
     office.ip("address flush dev eth0");
     office_node.kill();
     let _office_node = office.serve("offline.log").await;
+    office.wait_for_status(1, "This box office is offline").await;
     office.ip("address add 192.0.2.21/24 dev eth0");
     server.wait_for_live_node("192.0.2.21:7400").await;
+    office.wait_for_status(0, "This box office is connected").await;
 
     // The IP address can also change while the node is connected.
     office.ip("address flush dev eth0");

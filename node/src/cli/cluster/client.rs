@@ -37,7 +37,7 @@ pub(super) const DEFAULT_NODE_URL: &str = "http://127.0.0.1:8080";
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Response timeout. A node normally responds within its own request timeout, unless that was raised.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum response size. Enough for a cluster with 100,000 venues.
 const RESPONSE_BYTES_MAX: usize = 64 << 20;
 

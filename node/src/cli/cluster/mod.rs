@@ -4,6 +4,7 @@
 //! own nodes. The other commands call the operator API of any running node.
 
 pub(super) mod bootstrap;
+mod box_office_status;
 mod changes;
 mod chaos;
 pub(super) mod client;
@@ -38,7 +39,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::{CliError, build_runtime, load_settings, output};
+use super::{CliError, build_runtime, load_node_settings, load_settings, output};
 
 const QUERY_EXAMPLES: &str = "Examples:\n  marquee cluster status --email ops@example.com\n  \
     MARQUEE_EMAIL=ops@example.com MARQUEE_PASSWORD=… marquee cluster nodes --node https://london-1.example.com --json";
@@ -495,7 +496,7 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
         }
         ClusterCommand::Settings(command) => settings::run(command),
         ClusterCommand::EdgeCredential(command) => edge_credentials::run(command),
-        ClusterCommand::Status { asking } => print_status_view(&asking, 0, show::render_status),
+        ClusterCommand::Status { asking } => print_status(&asking),
         ClusterCommand::Nodes { asking } => print_status_view(&asking, 0, show::render_nodes),
         ClusterCommand::Groups { asking } => print_status_view(&asking, 0, show::render_groups),
         ClusterCommand::Venues { group, asking } => {
@@ -634,6 +635,16 @@ pub(super) fn with_client(
         client.sign_out().await;
         done
     })
+}
+
+fn print_status(asking: &ConnectionArgs) -> Result<ExitCode, CliError> {
+    if let Some(config) = asking.config.as_deref().filter(|_config| asking.node.is_none()) {
+        let data_dir = load_node_settings(config)?.storage.data_dir;
+        if ClusterMembership::is_confined_directory(&data_dir).unwrap_or(false) {
+            return box_office_status::print(&data_dir, asking.json);
+        }
+    }
+    print_status_view(asking, 0, show::render_status)
 }
 
 fn print_status_view(
