@@ -60,6 +60,8 @@ const GROUP_LOOKUP_INTERVAL: Duration = Duration::from_secs(2);
 const MAX_LEADER_WAIT: Duration = Duration::from_secs(6);
 /// How long a read waits for a leader before it is served from the local replica.
 const STALE_READ_DELAY: Duration = Duration::from_secs(2);
+/// When to retry a page whose box office is offline.
+const OFFLINE_RETRY_AFTER: Duration = Duration::from_secs(60);
 
 tokio::task_local! {
     static IS_STALE: ();
@@ -232,6 +234,9 @@ async fn route_to_leader(
         };
         return front.app.distant_maps.get(performance, &client, ask).await;
     }
+    if !found.route.is_api() && front.app.is_box_office_only(owner.venue()) {
+        return serve_offline_page(front, servers, found, owner, parts).await;
+    }
     if redirect_reads::has_marker(found, &parts) {
         let local = Box::pin(redirect_reads::serve_locally(&front.app, servers, owner, parts.clone())).await;
         let response = match local {
@@ -241,6 +246,29 @@ async fn route_to_leader(
         return redirect_reads::delete_marker(&front.app, response);
     }
     forward_to_leader(front, servers, owner, parts, body).await
+}
+
+/// Serves a page of an offline box office's venue from the local standby if possible, without waiting for the leader.
+async fn serve_offline_page(
+    front: &GroupServer,
+    servers: &GroupServers,
+    found: RouteMatch<'_>,
+    owner: Partition,
+    parts: Parts,
+) -> Response {
+    let needs_leader = !parts.method.is_safe()
+        || found.is(&routes::PAGE_PACKAGE)
+        || found.is(&routes::PAGE_PACKAGE_SEATS)
+        || found.is(&routes::PAGE_RENEWAL);
+    let group = front.app.replica.context().owning_group(owner, front.app.replica.id());
+    if !needs_leader && let Some(server) = servers.current_server(group) {
+        let response = serve_stale(&server, Request::from_parts(parts.clone(), Body::empty())).await;
+        // The standby may lack a hold or booking that the box office has acknowledged.
+        if !matches!(response.status().as_u16(), 404 | 410 | 503) {
+            return response;
+        }
+    }
+    shedding::unreachable_page(Problem::new(kinds::VENUE_OFFLINE).retry_after(OFFLINE_RETRY_AFTER), &parts)
 }
 
 /// Returns the local server of the group that owns the partition, if this node has a replica of it. If the
@@ -343,7 +371,7 @@ impl ForwardedRequest<'_> {
                 Ok(response) => return AttemptOutcome::Answered(response),
                 Err(CommandDisposition::Moved) => return self.wait_for_move(group),
                 Err(CommandDisposition::Unknown) if !self.again => {
-                    return AttemptOutcome::Answered(outcome_unknown_response());
+                    return AttemptOutcome::Answered(self.reject(Problem::new(kinds::OUTCOME_UNKNOWN)));
                 }
                 Err(CommandDisposition::Unknown) => self.in_doubt.store(true, Ordering::Relaxed),
                 Err(_on_the_way) => {}
@@ -376,7 +404,7 @@ impl ForwardedRequest<'_> {
                 })
             }
             Err(RpcError::Unknown | RpcError::Undecided(_)) if !self.again => {
-                AttemptOutcome::Answered(outcome_unknown_response())
+                AttemptOutcome::Answered(self.reject(Problem::new(kinds::OUTCOME_UNKNOWN)))
             }
             Err(lost) => {
                 if self.reads
@@ -399,8 +427,8 @@ impl ForwardedRequest<'_> {
                 // A command sent by an earlier attempt may still commit, even if the last attempt found no
                 // leader.
                 AttemptOutcome::Answered(match self.in_doubt.load(Ordering::Relaxed) {
-                    true => outcome_unknown_response(),
-                    false => Problem::from(Failure::from(lost)).into_response(),
+                    true => self.reject(Problem::new(kinds::OUTCOME_UNKNOWN)),
+                    false => self.reject(Failure::from(lost).into()),
                 })
             }
         }
@@ -410,8 +438,8 @@ impl ForwardedRequest<'_> {
     /// finish is worth waiting for until the deadline.
     fn wait_for_move(&self, group: GroupId) -> AttemptOutcome<Response> {
         let response = match self.in_doubt.load(Ordering::Relaxed) {
-            true => outcome_unknown_response(),
-            false => venue_moving_response(group),
+            true => self.reject(Problem::new(kinds::OUTCOME_UNKNOWN)),
+            false => self.reject(Failure::Moved { group }.into()),
         };
         let view = self.front.app.replica.context().views.current();
         let can_finish = view.placements().get(&self.owner.venue()).is_some_and(|placement| {
@@ -439,6 +467,10 @@ impl ForwardedRequest<'_> {
         }
     }
 
+    fn reject(&self, problem: Problem) -> Response {
+        shedding::unreachable_page(problem, &self.parts)
+    }
+
     fn to_request(&self) -> Request {
         let mut request = Request::new(Body::from(self.body.clone()));
         *request.method_mut() = self.parts.method.clone();
@@ -456,7 +488,7 @@ fn reply_to_response(group: GroupId, response: RpcResponse) -> Response {
     match response.reply {
         Reply::Http(reply) => decode_response(reply, response.rest),
         Reply::Overloaded => Problem::from(Failure::Overloaded).into_response(),
-        Reply::Moved => venue_moving_response(group),
+        Reply::Moved => Problem::from(Failure::Moved { group }).into_response(),
         Reply::Failed(why) => {
             tracing::error!(%group, why, "forwarded request failed on the group's leader");
             Problem::new(kinds::INTERNAL).into_response()
@@ -469,15 +501,6 @@ fn reply_to_response(group: GroupId, response: RpcResponse) -> Response {
         | Reply::Seats
         | Reply::Nothing => Problem::new(kinds::INTERNAL).into_response(),
     }
-}
-
-/// Returns the response for a venue move that outlasts the request's deadline.
-fn venue_moving_response(group: GroupId) -> Response {
-    Problem::from(Failure::Moved { group }).into_response()
-}
-
-fn outcome_unknown_response() -> Response {
-    Problem::new(kinds::OUTCOME_UNKNOWN).into_response()
 }
 
 /// Returns whether the request may be sent more than once, and adds an idempotency key to a `POST` or

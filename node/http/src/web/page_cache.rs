@@ -17,7 +17,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::Response;
 use marquee_cluster::geo::{IpPrefix, LocationSource};
 use marquee_cluster::load::WorkClass;
-use marquee_ledger::PerformanceId;
+use marquee_ledger::{PackageId, PerformanceId};
 use marquee_state::levels;
 use marquee_texts::{Language, Texts};
 use moka::future::Cache;
@@ -258,6 +258,11 @@ impl PageKey {
         // The response to a location in the home page's query sets a cookie.
         let has_place = |query: &str| query.split('&').any(|pair| pair.starts_with("place="));
         if found.is(&routes::PAGE_EVENTS) && uri.query().is_some_and(has_place) {
+            return None;
+        }
+        // Rendering a package's page would wait for its offline box office.
+        let package = found.id.and_then(|id| id.parse::<PackageId>().ok());
+        if package.is_some_and(|id| app.is_box_office_only(id.partition())) {
             return None;
         }
         let sale = match found.is(&routes::PAGE_PERFORMANCE) {

@@ -5,13 +5,14 @@
 //! are not rejected here: only the venue's leader can give their buyers a place in the waiting room.
 
 use axum::extract::Request;
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use axum::response::{Html, IntoResponse, Response};
 use marquee_cluster::load::{GaugeGuard, LoadShedder, WorkClass};
 use marquee_texts::{Language, Texts};
 
 use crate::problem::Problem;
-use crate::routing::{Route, Shedding};
+use crate::routing::{Route, Shedding, find_route};
 use crate::web::cookies;
 use crate::{App, kinds};
 
@@ -51,13 +52,26 @@ pub(crate) async fn reject(app: &App, class: WorkClass, route: Option<&Route>, r
 
 /// Responds to a request that failed before it had a session. A rate-limited browser gets a page.
 pub(super) fn page_rejection(problem: Problem, request: &HeaderMap) -> Response {
-    let accept = request.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
-    if problem.code() == kinds::RATE_LIMITED.code && accept.is_some_and(|accept| accept.contains("text/html"))
-    {
+    if problem.code() == kinds::RATE_LIMITED.code && accepts_html(request) {
         plain_page(problem, request, STYLE_SHEET_LINK)
     } else {
         problem.into_response()
     }
+}
+
+/// Gives a browser a page for a problem that the dispatcher reports, because no page handler has seen the request.
+pub(super) fn unreachable_page(problem: Problem, request: &Parts) -> Response {
+    let is_page = find_route(&request.method, request.uri.path()).is_some_and(|found| !found.route.is_api());
+    if is_page && accepts_html(&request.headers) {
+        plain_page(problem, &request.headers, STYLE_SHEET_LINK)
+    } else {
+        problem.into_response()
+    }
+}
+
+fn accepts_html(request: &HeaderMap) -> bool {
+    let accept = request.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
+    accept.is_some_and(|accept| accept.contains("text/html"))
 }
 
 /// Renders a problem as a page, with the HTML in `head` added to its head.

@@ -252,7 +252,7 @@ kinds! {
     SALES_SUSPENDED = 409 "sales-suspended", "The organizer's sales are suspended",
         "Contact the operator. Existing tickets stay valid.";
     SALES_PAUSED = 409 "sales-paused", "Online sales or refunds are paused after a data loss",
-        "Try again later with a new idempotency key. The box office still sells tickets.";
+        "Try again later with a new idempotency key. Tills still take cash and bank cards.";
     WAITING_ROOM = 429 "waiting-room", "This sale has a waiting room",
         "If the response has a token, retry after the time in the Retry-After header. Otherwise join the queue with \
          a POST request to the performance's /queue, and send its pass in the X-Queue-Pass header.";
@@ -519,6 +519,8 @@ kinds! {
     NOT_HOME = 503 "not-home", "No leader is available for this request",
         "The request was not processed. A failover may be in progress; retry after the time in the \
          Retry-After header.";
+    VENUE_OFFLINE = 503 "venue-offline", "The venue is offline",
+        "The request was not processed. Tickets are only sold at the venue's box office until it reconnects.";
     RESULT_INCOMPLETE = 503 "result-incomplete", "The result would be incomplete",
         "A venue is unreachable, or older sales are still being indexed. Try again in a few minutes.";
     CLOCK_UNCONFIRMED = 503 "clock-unconfirmed", "The node's clock may be wrong",

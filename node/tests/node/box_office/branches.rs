@@ -2,7 +2,7 @@
 
 use marquee_config::Settings;
 use marquee_ledger::commerce::{Initiator, StatementCommand, StatementItem, StatementItemKind};
-use marquee_ledger::{AllotmentId, Command, ExtendedCommand, Money, OfficeId};
+use marquee_ledger::{AllotmentId, Command, ExtendedCommand, Money, OfficeId, PackageId};
 use marquee_services::selling::codes::TicketClaims;
 use serde_json::{Value, json};
 
@@ -227,6 +227,15 @@ async fn venue_with_its_node_down_is_box_office_only_and_its_branch_keeps_sellin
         .wait_until("the node is detected as down", 1, |app| app.is_box_office_only(performance.partition()))
         .await;
     assert!(says_so().await);
+    let package = PackageId(performance.0);
+    for path in [format!("/packages/{package}"), format!("/packages/{package}/renewal?key=1.1")] {
+        let request = build_request("GET", &path).header("accept", "text/html");
+        let page = test_node::send(region.at, test_node::with_json_body(request, "")).await;
+        assert!(
+            page.status == 503 && pages::body_text(&page).contains("<h1>The venue is offline"),
+            "{page:?}"
+        );
+    }
     assert_eq!(region.get(&format!("performances/{performance}/seats")).await["seats"][19]["status"], "free");
     let sold = region.post(&format!("offices/{branch}/sales"), best_seats_sale(performance, 2)).await;
 

@@ -132,6 +132,7 @@ office-clashes = Kümmern Sie sich um diese Buchungen: Ihre Plätze waren bei de
 
 office-refused-offline = Keine Verbindung zum Kassenrechner. Prüfen Sie das Netz und ob er läuft.
 office-refused-not-home = Der Server mit diesen Verkäufen ist nicht erreichbar. Versuchen Sie es erneut, wenn er wieder online ist.
+office-refused-sales-paused = Diese Zahlungsart ist nach einem Datenverlust gesperrt, bis der Betreiber den Online-Verkauf wieder öffnet. Kassieren Sie stattdessen bar oder mit Bankkarte.
 office-refused-unanswered = Die letzte Eingabe blieb ohne Antwort und kann gebucht sein. Sehen Sie in den Belegen oder Reservierungen nach, bevor Sie sie wiederholen.
 office-refused-credentials-wrong = Name oder Passwort stimmt nicht.
 office-refused-password-unfit = Wählen Sie ein Passwort, das länger oder schwerer zu erraten ist.

@@ -134,6 +134,7 @@ office-clashes = These bookings need attention: their seats were no longer avail
 
 office-refused-offline = No connection to the box office computer. Check the network and that the computer is running.
 office-refused-not-home = The server that stores these sales cannot be reached. Try again when it is back online.
+office-refused-sales-paused = This payment method is paused after a data loss, until an operator reopens online sales. Take cash or a bank card instead.
 office-refused-unanswered = The last transaction got no response and may have been recorded. Check the receipts or reservations before repeating it.
 office-refused-credentials-wrong = Incorrect name or password.
 office-refused-password-unfit = Choose a password that is longer, or harder to guess.

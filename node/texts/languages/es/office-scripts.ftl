@@ -132,6 +132,7 @@ office-clashes = Revise estas reservas: sus butacas ya no estaban libres al comu
 
 office-refused-offline = Sin conexión con el equipo de la taquilla. Compruebe la red y que esté encendido.
 office-refused-not-home = No se puede contactar con el servidor que guarda estas ventas. Reintente cuando recupere la conexión.
+office-refused-sales-paused = Este medio de pago está en pausa tras una pérdida de datos, hasta que el operador reabra la venta en línea. Cobre en efectivo o con tarjeta bancaria.
 office-refused-unanswered = La última operación quedó sin respuesta y puede haberse registrado. Mire los recibos o las reservas antes de repetirla.
 office-refused-credentials-wrong = El nombre o la contraseña no son correctos.
 office-refused-password-unfit = Elija una contraseña más larga o más difícil de adivinar.
