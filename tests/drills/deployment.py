@@ -100,8 +100,11 @@ servers = [{{ url = "{self.inbox.url}" }}]
 
     def start_edge(self, credential_name: str) -> None:
         """Starts the edge node with a new credential."""
+        self.start_edge_with(self.run("cluster edge-credential create", credential_name))
+
+    def start_edge_with(self, secret: str) -> None:
         credential = self.edge.space.directory / "credential"
-        credential.write_text(self.run("cluster edge-credential create", credential_name))
+        credential.write_text(secret)
         nodes = ",".join(node.socket_address for node in self.nodes)
         self.edge.server_command = ["edge", "--node", nodes, "--credential-file", credential]
         start(self.edge)

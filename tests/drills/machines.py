@@ -2,6 +2,7 @@
 
 import contextlib
 import math
+import shlex
 import subprocess
 import time
 from pathlib import Path
@@ -44,10 +45,23 @@ class Machine:
         require(result.returncode == status, f"{failure}:\n{result.stdout}{result.stderr}")
         return result.stdout
 
+    def run_printed(self, command: str) -> str:
+        """Runs a command exactly as Marquee printed it. Only a listing may exit with 1, which means that steps remain."""
+        _program, *words = shlex.split(command)
+        report(f"{self.name}: marquee {' '.join(words[:2])}, as printed")
+        result = self._execute(words)
+        statuses = (0, 1) if words[1] in ("reconcile", "conflicts", "list") else (0,)
+        is_error = result.returncode not in statuses or "marquee: " in result.stderr
+        require(not is_error, f"`{command}` exited with status {result.returncode}:\n{result.stdout}{result.stderr}")
+        return result.stdout
+
     def attempt(self, command: str, *arguments: object) -> subprocess.CompletedProcess[str]:
-        words = [*command.split(), *map(str, arguments), "--config", str(self.config)]
+        return self._execute([*command.split(), *map(str, arguments), "--config", str(self.config)])
+
+    def _execute(self, words: list[str]) -> subprocess.CompletedProcess[str]:
         result = subprocess.run(
             [self.marquee, *words],
+            cwd=self.space.directory,
             input=f"{DEMO_PASSWORD}\n",
             text=True,
             capture_output=True,

@@ -1,7 +1,6 @@
 """The procedures of the manual, command by command. Each docstring names its section."""
 
 import json
-import re
 import secrets
 import shutil
 import time
@@ -11,6 +10,8 @@ from api import Client
 from deployment import Deployment, voters
 from figures import require
 from machines import Machine, start
+from printed_steps import Operator, command_in, commands_in, join_as_printed, start_as_printed, steps_in
+from season import Season
 from shop import Shop, Venue
 from traffic import selling
 
@@ -38,13 +39,13 @@ def replace_box_office(shop: Shop) -> None:
     wait_for_standbys(shop)
     deployment.box_office.kill()
     wait_until_down(deployment, [deployment.box_office])
-    _promotion, removal = advised_commands(deployment, "solo-away")
-    output = deployment.run(removal, "--yes")
+    node = deployment.nodes[0]
+    output = node.run_printed(command_in(deployment.run("cluster status", status=1), "cluster remove") + " --yes")
     deployment.add_box_office()
-    deployment.run(commands_in(output)[-1].replace("NODE", deployment.box_office.name))
+    node.run_printed(command_in(output, "cluster move").replace("NODE", deployment.box_office.name))
     require(all(shop.is_at(venue, deployment.box_office) for venue in venues), f"a venue has not moved: {output}")
     shop.require_paused(venues)
-    deployment.run("cluster reopen-sales")
+    Operator(deployment, node, []).follow(steps_in(output))
 
 
 def upgrade(shop: Shop, marquee: Path) -> None:
@@ -83,6 +84,7 @@ def promote(shop: Shop) -> None:
     """docs/cluster.md, "Box office failover", "Paused sales" and "Resolving conflicts"."""
     deployment, venue = shop.deployment, shop.office_venue
     nodes, box_office = deployment.nodes, deployment.box_office
+    season = Season(shop, venue)
     replicated = shop.sell_at_till()
     wait_for_standbys(shop)
     # Without the full nodes, the box office is offline, and its sales and scans are not replicated.
@@ -91,25 +93,26 @@ def promote(shop: Shop) -> None:
     shop.sell_at_till()
     for order in (replicated, shop.sell_at_till()):
         shop.scan(order, box_office)
+    season.sell_at_till(box_office)
     box_office.kill()
     start(*nodes)
     wait_until_down(deployment, [box_office])
-    promotion, _removal = advised_commands(deployment, "solo-away")
-    deployment.run(promotion, "--plan")
-    output = deployment.run(promotion)
+    operator = Operator(deployment, nodes[0], [season])
+    output = operator.run(command_in(deployment.run("cluster status", status=1), "cluster promote"))
     require(venue.name in output, f"the report does not name the paused venue: {output}")
     shop.require_paused([venue])
-    reopen_as_advised(shop, [venue], has_lost_payments=False)
+    [after_reconnecting] = operator.follow(steps_in(output))
+    season.resell_second_date()
     start(box_office)
-    deployment.wait("the merge", lambda: [each for each in deployment.status()["takeovers"] if each["open"] != 0])
+    review, move_back = commands_in(after_reconnecting)
+    operator.resolve_conflicts(review)
     shop.require_single_use()
-    # The till's receipts are not merged, so the takeover stays open until the operator has seen them.
-    [review] = advised_commands(deployment, "takeover")
-    [settlement] = commands_in(deployment.run(review, status=1))
-    deployment.run(settlement)
+    results = season.check(operator.debts)
+    require(results == ["admitted", "owed", *["admitted"] * 4], f"the season's tickets are {results}")
+    require(not season.replaced_bookings, "the steps had staff enter sales that the box office has")
     deployment.wait_until_healthy()
     shop.require_paused([])
-    shop.move(venue, box_office)
+    operator.run(move_back)
 
 
 def recover_lost(shop: Shop) -> None:
@@ -131,7 +134,7 @@ def recover_lost(shop: Shop) -> None:
         deployment.run("cluster recover --lost", *names, status=1)
         output = deployment.run("cluster recover --accept-loss --lost", *names)
     require(all(venue.name in output for venue in affected), f"the report lacks a paused venue: {output}")
-    finish_recovery(shop, affected, lost)
+    finish_recovery(shop, steps_in(output), affected, lost)
 
 
 def recover(shop: Shop) -> None:
@@ -142,29 +145,40 @@ def recover(shop: Shop) -> None:
     survivor.stop()
     shop.sell_at_till()
     survivor.run("cluster recover", status=1)
-    survivor.run("cluster recover --accept-loss")
-    start(survivor)
-    finish_recovery(shop, shop.regional_venues, lost)
+    first_step, *steps = steps_in(survivor.run("cluster recover --accept-loss"))
+    start_as_printed(survivor, first_step)
+    finish_recovery(shop, steps, shop.regional_venues, lost)
 
 
 def restore(shop: Shop) -> None:
     """docs/backup.md, "Restore", "Re-enroll a box office" and "After a restore"."""
-    lose_cluster_and_restore(shop, shop.deployment.back_up("backup"))
+    regional, office = seasons = [Season(shop, venue) for venue in (shop.regional_venues[0], shop.office_venue)]
+    source = shop.deployment.back_up("backup")
+    sell_seasons(shop, regional, office)
+    debts = lose_cluster_and_restore(shop, source, seasons)
+    # Without an archive, the gateway knows too little to keep a basket, and only their receipts know the till's sales.
+    results = regional.check(debts)
+    require(results == [*["admitted"] * 5, *["refunded"] * 2], f"the regional season's tickets are {results}")
+    require_kept(office, debts)
 
 
 def restore_archive(shop: Shop) -> None:
     """docs/backup.md, "Continuous backup" and "Restore to a point in time"."""
     deployment = shop.deployment
     location, key = deployment.directory / "archive", deployment.directory / "archive.key"
+    regional, office = seasons = [Season(shop, venue) for venue in (shop.regional_venues[0], shop.office_venue)]
     location.mkdir()
     key.write_text(secrets.token_hex(32))
     deployment.run("cluster settings set", f"cluster.archive.location={location}", f"cluster.archive.key_file={key}")
     deployment.wait_for_success("backup verify")
     for venue in shop.venues:
         shop.buy(venue, deployment.edge)
-    until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
-    deployment.wait_for_success(f"backup verify --until {until}")
-    lose_cluster_and_restore(shop, ["--archive", location, "--key", key, "--until", until])
+    until = wait_for_archive(deployment)
+    sell_seasons(shop, regional, office)
+    wait_for_archive(deployment)
+    debts = lose_cluster_and_restore(shop, ["--archive", location, "--key", key, "--until", until], seasons)
+    for season in seasons:
+        require_kept(season, debts)
 
 
 def rotate(shop: Shop) -> None:
@@ -204,7 +218,28 @@ def rotate(shop: Shop) -> None:
     deployment.run("cluster edge-credential revoke", credential["id"])
 
 
-def lose_cluster_and_restore(shop: Shop, source: list[object]) -> None:
+def sell_seasons(shop: Shop, regional: Season, office: Season) -> None:
+    regional.sell_at_till(shop.deployment.nodes[0])
+    office.sell_at_till(shop.deployment.box_office)
+    for season in (regional, office):
+        season.buy_basket_online()
+
+
+def require_kept(season: Season, debts: str) -> None:
+    results = season.check(debts)
+    require(results == ["admitted"] * 7, f"the season's tickets at {season.venue.name} are {results}")
+    require(not season.replaced_bookings, "the steps had staff enter sales that Marquee could return")
+
+
+def wait_for_archive(deployment: Deployment) -> str:
+    """Waits until the archive has all changes so far, and returns a time that follows them."""
+    until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 1))
+    deployment.wait_for_success(f"backup verify --until {until}")
+    return until
+
+
+def lose_cluster_and_restore(shop: Shop, source: list[object], seasons: list[Season]) -> str:
+    """Follows the steps that the restore prints, and returns the list of debts."""
     deployment = shop.deployment
     first, second, third = deployment.nodes
     # The reconciliation must rebook the regional orders, and the box office must bring its own.
@@ -215,52 +250,29 @@ def lose_cluster_and_restore(shop: Shop, source: list[object]) -> None:
         shutil.rmtree(node.data)
     shop.sell_at_till()
     # The file of a node that has joined has no gateway or SMTP settings, so these must be restored too.
-    second.run("restore", *source)
-    second.run("ledger verify")
-    start(second)
+    serve, re_enroll, join, restart_edge, *steps = steps_in(second.run("restore", *source))
+    second.run("ledger verify")  # Only a check.
+    start_as_printed(second, serve)
     shop.require_paused(shop.venues)
-    # One machine has kept its configuration file, and the other is new.
-    first.run("cluster join", second.socket_address, "--token", deployment.token())
-    start(first)
-    deployment.add_node(third.name)
     shop.sell_at_till()
     deployment.box_office.stop()
-    deployment.box_office.run("cluster join", second.socket_address, "--token", deployment.token("--box-office"))
-    start(deployment.box_office)
+    join_as_printed(deployment.box_office, second, re_enroll)
+    # One machine has kept its configuration file, and the other is new.
+    join_as_printed(first, second, join)
+    deployment.add_node(third.name)
     deployment.edge.stop()
-    deployment.start_edge("restored")
-    reopen_as_advised(shop, shop.regional_venues, has_lost_payments=True)
+    deployment.start_edge_with(second.run_printed(command_in(restart_edge, "cluster edge-credential")))
+    operator = Operator(deployment, second, seasons)
+    operator.follow(steps)
     shop.require_single_use()
-    deployment.run("cluster rebalance")
+    operator.run(command_in(join, "cluster rebalance"))
+    return operator.debts
 
 
-def advised_commands(deployment: Deployment, code: str) -> list[str]:
-    """Returns the commands that the status prints for the first finding with this code, in their order."""
-    findings = json.loads(deployment.run("cluster status --json", status=1))["findings"]
-    advice = [f"{finding['words']} {finding['action']}" for finding in findings if finding["code"] == code]
-    require(bool(advice), f"the status lacks {code}: {findings}")
-    return commands_in(advice[0])
-
-
-def commands_in(text: str) -> list[str]:
-    return re.findall(r"`marquee ([^`]+)`", text)
-
-
-def reopen_as_advised(shop: Shop, venues: list[Venue], *, has_lost_payments: bool) -> None:
-    """Follows the status, and checks that only its last command reopens these venues."""
-    deployment = shop.deployment
-    for command in advised_commands(deployment, "sales-paused"):
-        paused = [venue["name"] for venue in deployment.get("/v1/cluster/sales/pauses")["venues"]]
-        require(all(venue.name in paused for venue in venues), f"before `{command}`, only {paused} are paused")
-        deployment.run(command, status=int(has_lost_payments and command == "payments reconcile"))
-
-
-def finish_recovery(shop: Shop, affected: list[Venue], lost: list[Machine]) -> None:
+def finish_recovery(shop: Shop, steps: list[str], affected: list[Venue], lost: list[Machine]) -> None:
     deployment = shop.deployment
     shop.require_paused(affected)
-    deployment.run("payments reconcile --rebook --refund")
-    shop.require_paused(affected)
-    deployment.run("cluster reopen-sales")
+    Operator(deployment, deployment.nodes[0], []).follow(steps)
     for node in lost:
         deployment.add_node(node.name)
     deployment.run("cluster rebalance")

@@ -3,6 +3,7 @@
 import itertools
 import time
 import uuid
+from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -47,10 +48,12 @@ class Shop:
         """Gives each full node and the box office a venue, and makes the first sales."""
         self.deployment = deployment
         self.orders: list[Order] = []
+        # The part of the gateway's totals that belongs to none of `orders`.
+        self.other_payments: Counter[str] = Counter()
         self.regional_venues = [self._create_venue(node) for node in deployment.nodes]
         self.office_venue = self._create_venue(deployment.box_office)
         self.venues = [*self.regional_venues, self.office_venue]
-        clerk = self._staff(deployment.box_office)
+        clerk = self.staff(deployment.box_office)
         self._till = f"/v1/tills/{clerk.get(f'/v1/offices/{self.office_venue.id}')['tills'][0]['id']}"
         clerk.post(f"{self._till}/opening", {"currency": "USD", "float": 0})
         self.sell_at_till()
@@ -69,6 +72,9 @@ class Shop:
     def move(self, venue: Venue, node: Machine) -> None:
         self.deployment.run("cluster move", venue.name, "--to", node.name)
         require(self.is_at(venue, node), f"{venue.name} has not moved to {node.name}")
+
+    def staff(self, server: Machine) -> Visitor:
+        return Visitor(self.deployment, server, {"authorization": f"Bearer {self.deployment.organizer_token}"})
 
     def buy(self, venue: Venue, server: Machine) -> Order:
         guest, email = Visitor(self.deployment, server), f"{uuid.uuid4()}@example.org"
@@ -97,15 +103,15 @@ class Shop:
 
     def sell_at_till(self) -> Order:
         sale = {"performance_id": self.office_venue.performance.id, "selection": {"best_available": {"quantity": 1}}}
-        receipt = self._staff(self.deployment.box_office).post(f"{self._till}/trades", {"sale": sale, "tender": "cash"})
+        receipt = self.staff(self.deployment.box_office).post(f"{self._till}/trades", {"sale": sale, "tender": "cash"})
         booking = receipt["booking"]
         # The receipt has the ticket's code, and the booking has its section, row and number.
-        [ticket] = self._staff(self.deployment.box_office).get(f"/v1/bookings/{booking['id']}")["tickets"]
+        [ticket] = self.staff(self.deployment.box_office).get(f"/v1/bookings/{booking['id']}")["tickets"]
         ticket["code"] = booking["tickets"][0]["code"]
         return self._record(Order(self.office_venue, booking["id"], ticket=ticket))
 
     def scan(self, order: Order, server: Machine | None = None) -> None:
-        door = self._staff(server or self.deployment.edge)
+        door = self.staff(server or self.deployment.edge)
         scans = [door.post("/v1/checkins", {"code": order.ticket["code"], "gate": gate}) for gate in ("East", "West")]
         admissions = [scan["result"] == "admitted" for scan in scans]
         expected = [not order.is_scanned, False]
@@ -168,9 +174,6 @@ class Shop:
             self.move(venue, owner)
         return venue
 
-    def _staff(self, server: Machine) -> Visitor:
-        return Visitor(self.deployment, server, {"authorization": f"Bearer {self.deployment.organizer_token}"})
-
     def _record(self, order: Order) -> Order:
         self.orders.append(order)
         return order
@@ -198,9 +201,9 @@ class Shop:
         """Reads every order back, and compares the orders with the seat maps and with the gateway's totals."""
         report(f"auditing {len(self.orders)} orders")
         seats: dict[Venue, set[tuple[str, str, str]]] = {venue: set() for venue in self.venues}
-        expected = dict.fromkeys(self.deployment.gateway.totals(), 0)
+        expected = {name: self.other_payments[name] for name in self.deployment.gateway.totals()}
         for order, node in zip(self.orders, itertools.cycle(self.deployment.nodes)):
-            booking = self._staff(node).get(f"/v1/bookings/{order.id}")
+            booking = self.staff(node).get(f"/v1/bookings/{order.id}")
             [seat] = map(seat_of, booking["tickets"])
             status = "cancelled" if order.is_refunded else "booked"
             require(booking["status"] == status, f"an order is no longer {status}: {booking}")
