@@ -104,10 +104,9 @@ impl<'a> TomlDocument<'a> {
     pub(crate) fn parse_settings(&self) -> Result<(Settings, ExtendedSettings), ConfigError> {
         let (mut base, mut extended) = (self.root.clone(), DeTable::new());
         for key in extended::KEYS {
-            if *key == extended::ADVERTISE_KEY && !self.advertises_name() {
-                continue;
-            }
-            if let Some(value) = remove_value(&mut base, key) {
+            if self.has_extended_value(key)
+                && let Some(value) = remove_value(&mut base, key)
+            {
                 extended.insert(Spanned::new(value.span(), Cow::Borrowed(*key)), value);
             }
         }
@@ -119,10 +118,15 @@ impl<'a> TomlDocument<'a> {
         Ok((self.deserialize(base)?, self.deserialize(extended)?))
     }
 
-    fn advertises_name(&self) -> bool {
-        remove_value(&mut self.root.clone(), extended::ADVERTISE_KEY).is_some_and(
-            |value| matches!(value.get_ref(), DeValue::String(text) if text.parse::<ListenAddress>().is_err()),
-        )
+    /// Returns `false` if [`Settings`] has the key too, and can represent its value.
+    fn has_extended_value(&self, key: &str) -> bool {
+        let is_extended: fn(&str) -> bool = match key {
+            extended::ADVERTISE_KEY => |text| text.parse::<ListenAddress>().is_err(),
+            extended::GATEWAY_KEY => |text| !matches!(text, "sandbox" | "stripe"),
+            _ => return true,
+        };
+        remove_value(&mut self.root.clone(), key)
+            .is_some_and(|value| matches!(value.get_ref(), DeValue::String(text) if is_extended(text)))
     }
 
     /// Rejects anything that is left in one of the [`extended::TABLES`] after its settings were removed.

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
 
 use crate::{ByteSize, DomainName, Network, PeerName, SecretSource, SiteLogo};
 
@@ -13,6 +13,12 @@ pub(crate) const TABLES: &[&str] = &["cluster.repair", "cluster.shop", "cluster.
 
 /// The key that is an extended setting only if its value is not an IP address.
 pub(crate) const ADVERTISE_KEY: &str = "network.advertise";
+
+/// The key that is an extended setting only if its value is not a [`GatewayKind`](crate::GatewayKind).
+pub(crate) const GATEWAY_KEY: &str = "cluster.payments.gateway";
+
+/// The value of `cluster.payments.gateway` that turns the gateway off. Online orders then store it as their gateway.
+pub const NO_GATEWAY: &str = "none";
 
 macro_rules! extended_settings {
     ($($(#[$doc:meta])* $key:literal => $field:ident: $type:ty = $default:expr;)*) => {
@@ -84,6 +90,9 @@ extended_settings! {
     "cluster.organizations.require_connected_account" => require_connected_account: bool = false;
     /// When the operator pays sellers without a connected account, in the operator's own words.
     "cluster.organizations.payout_schedule" => payout_schedule: String = String::new();
+    /// Whether the value is [`NO_GATEWAY`]. [`Payments`](crate::Payments) then does not apply.
+    #[serde(deserialize_with = "is_no_gateway")]
+    "cluster.payments.gateway" => has_no_gateway: bool = false;
     /// The session token of temporary S3 credentials.
     "cluster.archive.session_token" => archive_session_token: Option<SecretSource> = None;
     /// How long a problem must last before the operators are e-mailed. Zero turns these e-mails off.
@@ -94,4 +103,11 @@ extended_settings! {
     /// How long a node must be unreachable before its replicas are replaced.
     #[serde(with = "crate::duration")]
     "cluster.repair.dead_after" => repair_dead_after: Duration = Duration::from_secs(300);
+}
+
+fn is_no_gateway<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    match String::deserialize(deserializer)?.as_str() {
+        NO_GATEWAY => Ok(true),
+        other => Err(de::Error::unknown_variant(other, &["sandbox", "stripe", NO_GATEWAY])),
+    }
 }

@@ -73,7 +73,7 @@ pub use archive::{ArchiveKey, ArchiveSettings};
 pub use byte_size::{ByteSize, NotAByteSize};
 pub use dns::{Dns, DomainName, NotADomainName};
 pub use error::{ConfigError, LoadError};
-pub use extended::ExtendedSettings;
+pub use extended::{ExtendedSettings, NO_GATEWAY};
 pub use http::{
     Acme, Http, ListenAddress, Network, NotAListenAddress, NotANetwork, NotAPublicUrl, PublicUrl, Tls,
 };

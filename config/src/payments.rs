@@ -168,6 +168,18 @@ mod tests {
     }
 
     #[test]
+    fn no_gateway_is_an_extended_setting() {
+        let parse =
+            |name: &str| Settings::parse_extended(&format!("cluster.payments.gateway = {name:?}"), "x");
+        assert!(parse("none").unwrap().1.has_no_gateway);
+        assert!(!parse("sandbox").unwrap().1.has_no_gateway);
+        assert_eq!(
+            parse("off").unwrap_err().to_string(),
+            "x:1:28: cluster.payments.gateway: unknown variant `off`, expected one of `sandbox`, `stripe`, `none`"
+        );
+    }
+
+    #[test]
     fn secret_key_is_rejected_as_publishable_key() {
         let parse = |key: &str| Settings::parse(&format!("cluster.payments.publishable_key = {key:?}"), "x");
         assert!(parse("pk_test_1").is_ok());

@@ -3,11 +3,12 @@
 //! The groups are opened without a listener, a cluster network or workers, so nothing is sold, charged or sent
 //! meanwhile. Every change is a log entry, which nodes that join later and the archive replay.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::payment_mode::PaymentMode;
+use marquee_cluster::payment_mode::{GATEWAY_IN_USE, PaymentMode, has_gateway_payments};
 use marquee_cluster::replica::{Clock, Failure, Replica, ReplicaOptions};
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::Settings;
@@ -25,14 +26,22 @@ use marquee_state::sandbox::{PAYMENT_MODE_RECORD, SandboxData, plan_removal};
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum GoLiveError {
     #[error(
-        "it has sandbox data, and cluster.payments has a live key; run `marquee go-live`, or restore the test keys"
+        "it has sandbox data, and cluster.payments has a live key or gateway = \"none\"; run `marquee go-live`, or \
+         restore the test settings"
     )]
     LiveKey,
     #[error(
-        "it is live, and cluster.payments has the sandbox or a test key, whose orders would stay in the books; restore \
-         the live keys, and test on a separate installation"
+        "it is live, and cluster.payments has the sandbox or a test key, whose orders would stay in the books; use \
+         live keys or gateway = \"none\", and test on a separate installation"
     )]
     TestKey,
+    #[error("{}", GATEWAY_IN_USE)]
+    GatewayInUse,
+    #[error(
+        "one node's file cannot turn off a cluster's gateway; restore cluster.payments, run `marquee cluster settings \
+         adopt`, and then `marquee cluster settings set cluster.payments.gateway=none`"
+    )]
+    GatewayOfCluster,
     #[error("going live was interrupted; repeat `marquee go-live` with --delete-orders to finish it")]
     Interrupted,
     #[error(
@@ -95,20 +104,45 @@ pub(crate) async fn check_start(
         Err(_unreadable) if is_test_mode => return Ok(()),
         mode => mode?,
     };
-    if mode == PaymentMode::Live && is_test_mode {
-        // A node of a larger cluster may have yet to fetch the live keys.
-        let is_alone = stopped.other_nodes()?.is_empty() && !stopped.is_catching_up()?;
-        return if is_alone { Err(GoLiveError::TestKey) } else { Ok(()) };
+    if matches!(mode, PaymentMode::Live | PaymentMode::WithoutGateway) && is_test_mode {
+        // A node of a larger cluster may have yet to fetch the live settings.
+        return if stopped.is_alone()? { Err(GoLiveError::TestKey) } else { Ok(()) };
+    }
+    if mode == PaymentMode::WithoutGateway && stopped.is_alone()? {
+        let result = stopped.set_mode(PaymentMode::Live).await;
+        stopped.close().await;
+        return result;
     }
     if mode != PaymentMode::GoingLive && (is_test_mode || mode != PaymentMode::Sandbox) {
         return Ok(());
     }
     // A node that joined later can be in the middle of the log. A key in the replicated settings was checked there.
-    if !stopped.other_nodes()?.is_empty() || stopped.is_catching_up()? {
+    if !stopped.is_alone()? {
         let is_checked = is_test_mode || SettingsFile::exists(&settings.storage.data_dir);
         return if is_checked { Ok(()) } else { Err(GoLiveError::LiveKey) };
     }
     let result = stopped.go_live_if_unused().await;
+    stopped.close().await;
+    result
+}
+
+/// Like [`check_start`], for settings that turn the gateway off. Also rejects data with real gateway payments.
+pub(crate) async fn check_start_without_gateway(
+    store: &Store,
+    membership: Option<&ClusterMembership>,
+    settings: &Settings,
+) -> Result<(), GoLiveError> {
+    let stopped = StoppedNode::new(store, membership);
+    // Opening the groups reports unreadable storage with advice for its repair.
+    let Ok(mode) = stopped.mode() else { return Ok(()) };
+    if mode == PaymentMode::WithoutGateway || stopped.is_catching_up()? {
+        return Ok(());
+    }
+    if !stopped.is_alone()? {
+        let is_checked = SettingsFile::exists(&settings.storage.data_dir);
+        return if is_checked { Ok(()) } else { Err(GoLiveError::GatewayOfCluster) };
+    }
+    let result = stopped.turn_gateway_off(mode).await;
     stopped.close().await;
     result
 }
@@ -217,6 +251,21 @@ impl StoppedNode {
         }
     }
 
+    async fn turn_gateway_off(&self, mode: PaymentMode) -> Result<(), GoLiveError> {
+        if matches!(mode, PaymentMode::Sandbox | PaymentMode::GoingLive) {
+            self.go_live_if_unused().await?;
+        }
+        let mut groups = BTreeSet::from([DIRECTORY_GROUP]);
+        groups.extend(self.directory()?.placements().values().map(|venue| venue.group));
+        for group in groups {
+            let snapshot = self.open_group(group).await?.snapshot()?;
+            if has_gateway_payments(&snapshot.ledger()?)? {
+                return Err(GoLiveError::GatewayInUse);
+            }
+        }
+        self.set_mode(PaymentMode::WithoutGateway).await
+    }
+
     async fn open_group(&self, id: GroupId) -> Result<Replica, GoLiveError> {
         if let Some(replica) = self.context.replica(id) {
             return Ok(replica);
@@ -239,6 +288,10 @@ impl StoppedNode {
             return Err(GoLiveError::OtherReplicas(id));
         }
         Ok(replica)
+    }
+
+    fn is_alone(&self) -> Result<bool, GoLiveError> {
+        Ok(self.other_nodes()?.is_empty() && !self.is_catching_up()?)
     }
 
     fn require_only_node(&self) -> Result<(), GoLiveError> {
@@ -318,6 +371,18 @@ mod tests {
         }
         let result = check_start(&store, None, &Settings::default(), true).await;
         assert!(matches!(result, Err(GoLiveError::TestKey)), "{result:?}");
+    }
+
+    #[tokio::test]
+    async fn installation_without_a_gateway_accepts_a_live_key_but_no_test_key() {
+        let (replica, store) = open_in_mode(PaymentMode::Sandbox).await;
+        replica.close().await;
+        check_start_without_gateway(&store, None, &Settings::default()).await.unwrap();
+        assert_eq!(StoppedNode::new(&store, None).mode().unwrap(), PaymentMode::WithoutGateway);
+        let result = check_start(&store, None, &Settings::default(), true).await;
+        assert!(matches!(result, Err(GoLiveError::TestKey)), "{result:?}");
+        check_start(&store, None, &Settings::default(), false).await.unwrap();
+        assert_eq!(StoppedNode::new(&store, None).mode().unwrap(), PaymentMode::Live);
     }
 
     #[tokio::test]

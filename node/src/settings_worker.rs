@@ -109,7 +109,7 @@ fn check_clients(settings: &Settings, extended: &ExtendedSettings) -> Result<(),
         ArchiveStore::open(&settings.cluster.archive, extended.archive_session_token.as_ref())
             .map_err(|error| error.to_string())?;
     }
-    check_providers(settings).map_err(|error| {
+    check_providers(settings, extended).map_err(|error| {
         match error.source().filter(|cause| !error.to_string().ends_with(&cause.to_string())) {
             Some(cause) => format!("{error}: {cause}"),
             None => error.to_string(),

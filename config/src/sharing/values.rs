@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
 
 use super::{PUBLIC_SECTIONS, embedding, secret_source};
+use crate::extended::{GATEWAY_KEY, NO_GATEWAY};
 use crate::{ByteSize, ConfigError, ExtendedSettings, Mail, PublicUrl, Settings, duration};
 
 /// Maximum total size of the values, including their files.
@@ -170,8 +171,16 @@ impl SharedSettings {
     /// Returns whether `other` selects the same kind of payment gateway.
     #[must_use]
     pub fn has_same_gateway(&self, other: &Self) -> bool {
-        let key = "cluster.payments.gateway";
-        self.0.get(key) == other.0.get(key) || (self.is_default(key) && other.is_default(key))
+        self.0.get(GATEWAY_KEY) == other.0.get(GATEWAY_KEY)
+            || (self.is_default(GATEWAY_KEY) && other.is_default(GATEWAY_KEY))
+    }
+
+    /// Returns whether both select a payment gateway, but not the same kind.
+    #[must_use]
+    pub fn has_other_gateway(&self, other: &Self) -> bool {
+        let has_gateway =
+            |settings: &Self| settings.0.get(GATEWAY_KEY).and_then(Value::as_str) != Some(NO_GATEWAY);
+        has_gateway(self) && has_gateway(other) && !self.has_same_gateway(other)
     }
 
     /// Returns the values as TOML, with placeholders for secrets and for the content of files.

@@ -175,6 +175,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::DiscardedChanges(_)
             | ExtendedQuery::HasDiscardedOrders(_)
             | ExtendedQuery::IsDiscardedOrder(_)
+            | ExtendedQuery::HasGatewayPayments(_)
             | ExtendedQuery::HasStatement(_)
             | ExtendedQuery::Statements(_)
             | ExtendedQuery::HasVenue(_)

@@ -102,6 +102,7 @@ pub struct NodeContext {
     homes: RwLock<BTreeMap<GroupId, Replica>>,
     price_rule: RwLock<Option<PriceValidator>>,
     has_test_payments: AtomicBool,
+    has_gateway: AtomicBool,
     secret_files: OnceLock<SecretFiles>,
     settings_store: OnceLock<Arc<SettingsStore>>,
     catalog_quotas: OnceLock<CatalogQuotas>,
@@ -154,6 +155,7 @@ impl NodeContext {
             homes: RwLock::default(),
             price_rule: RwLock::default(),
             has_test_payments: AtomicBool::new(false),
+            has_gateway: AtomicBool::new(true),
             secret_files: OnceLock::new(),
             settings_store: OnceLock::new(),
             catalog_quotas: OnceLock::new(),
@@ -210,6 +212,24 @@ impl NodeContext {
     /// Sets the result of [`has_test_payments`](Self::has_test_payments).
     pub fn set_test_payments(&self, is_test_mode: bool) {
         self.has_test_payments.store(is_test_mode, Ordering::Relaxed);
+    }
+
+    /// Returns whether this node's settings, or those that it inherits, turn the payment gateway off.
+    #[must_use]
+    pub fn is_gateway_turned_off(&self) -> bool {
+        self.extended_settings().has_no_gateway || self.providers.read().inherits_no_gateway()
+    }
+
+    /// Returns whether a payment gateway is in effect. It follows
+    /// [`is_gateway_turned_off`](Self::is_gateway_turned_off) once the clients are replaced.
+    #[must_use]
+    pub fn has_gateway(&self) -> bool {
+        self.has_gateway.load(Ordering::Relaxed)
+    }
+
+    /// Sets the result of [`has_gateway`](Self::has_gateway).
+    pub fn set_has_gateway(&self, has_gateway: bool) {
+        self.has_gateway.store(has_gateway, Ordering::Relaxed);
     }
 
     /// Checks that the payment gateway accepts a price.

@@ -5,11 +5,24 @@
 
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
+use marquee_ledger::order::PaymentStatus;
+use marquee_ledger::read::Reader;
+use marquee_ledger::{FatalError, Order, OrderId};
 use marquee_state::directory::{DIRECTORY_GROUP, NamedRecord};
+use marquee_state::levels;
+use marquee_state::partition::Partition;
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
+use serde::{Deserialize, Serialize};
 
-use crate::replica::{Failure, Replica};
+use crate::queries::ReadQuery;
+use crate::replica::{Failure, Replica, Snapshot};
 use crate::settings::SettingsError;
+
+/// The reason why an installation with [gateway payments](has_gateway_payments) must keep its gateway.
+pub const GATEWAY_IN_USE: &str = "this installation has Stripe payments, whose refunds and disputes need the gateway; \
+    keep cluster.payments.gateway = \"stripe\"";
+/// Number of orders read at a time.
+const ORDER_BATCH_SIZE: usize = 200;
 
 /// The payments that an installation's data can contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,13 +36,15 @@ pub enum PaymentMode {
     GoingLive,
     /// A live key is in use, and test payments are rejected.
     Live,
+    /// Like [`Self::Live`], but the gateway is turned off, and no order depends on one.
+    WithoutGateway,
 }
 
 impl PaymentMode {
     /// Decodes the record. A missing one means [`Self::Unknown`].
     #[must_use]
     pub fn from_record(record: &NamedRecord) -> Self {
-        let known = [Self::Sandbox, Self::GoingLive, Self::Live];
+        let known = [Self::Sandbox, Self::GoingLive, Self::Live, Self::WithoutGateway];
         known.into_iter().find(|mode| record.value == mode.encode()).unwrap_or(Self::Unknown)
     }
 
@@ -49,6 +64,7 @@ impl PaymentMode {
             Self::Sandbox => "sandbox",
             Self::GoingLive => "going-live",
             Self::Live => "live",
+            Self::WithoutGateway => "without-gateway",
         };
         Bytes::from_static(name.as_bytes())
     }
@@ -69,26 +85,99 @@ pub async fn forget_sandbox_mode(replica: &Replica) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Checks that a running cluster may get a live key, and records that unless `is_plan`. It can leave the sandbox mode
-/// only while it has no venue, because a sale could otherwise follow the check.
+/// Returns whether a real gateway has charged an order, or may still do so. Reads every order if there is none.
+///
+/// # Errors
+/// If storage fails.
+pub fn has_gateway_payments(ledger: &Reader<'_>) -> Result<bool, FatalError> {
+    let is_charged = |order: &Order| {
+        order.choice.gateway == "stripe"
+            && !matches!(order.payment, PaymentStatus::Free | PaymentStatus::Declined { .. })
+    };
+    let mut after = OrderId(0);
+    loop {
+        let orders = ledger.orders_after(after, ORDER_BATCH_SIZE)?;
+        let Some(last) = orders.last() else { return Ok(false) };
+        if orders.iter().any(is_charged) {
+            return Ok(true);
+        }
+        after = last.id;
+    }
+}
+
+/// Runs [`has_gateway_payments`] on a group. Fails with [`Failure::TooNew`] until all of its replicas are upgraded.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct HasGatewayPaymentsQuery;
+
+impl ReadQuery for HasGatewayPaymentsQuery {
+    type Answer = bool;
+
+    const READS_MANY: bool = true;
+
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<bool, Failure> {
+        let level = replica.feature_level();
+        if level < levels::NO_GATEWAY {
+            return Err(Failure::TooNew { group: replica.id(), level });
+        }
+        Ok(has_gateway_payments(&state.ledger()?)?)
+    }
+}
+
+/// Checks that a running cluster may get a live key, and records that unless `is_plan`.
 pub(crate) async fn admit_live_key(replica: &Replica, is_plan: bool) -> Result<(), SettingsError> {
     let record = replica.context().named_record(PAYMENT_MODE_RECORD).await?;
-    if matches!(PaymentMode::from_record(&record), PaymentMode::Unknown | PaymentMode::Live) {
+    let mode = PaymentMode::from_record(&record);
+    require_no_sandbox_sales(replica, mode)?;
+    if !is_plan && !matches!(mode, PaymentMode::Unknown | PaymentMode::Live) {
+        PaymentMode::Live.store(replica, record.version).await?;
+    }
+    Ok(())
+}
+
+/// Checks that a running cluster may turn its gateway off, and records that unless `is_plan`.
+pub(crate) async fn admit_no_gateway(replica: &Replica, is_plan: bool) -> Result<(), SettingsError> {
+    let context = replica.context();
+    let record = context.named_record(PAYMENT_MODE_RECORD).await?;
+    let mode = PaymentMode::from_record(&record);
+    if mode == PaymentMode::WithoutGateway && context.extended_settings().has_no_gateway {
         return Ok(());
     }
-    let is_in_use = {
-        let catalog = replica.catalog_cache().read();
-        catalog.venues_all().next().is_some()
-            || catalog.organizations().all().any(|organization| organization.payout_account.is_some())
-    };
-    if is_in_use {
-        return Err(SettingsError::Refused(
-            "this installation may have sandbox sales, so it cannot switch to a live key while it runs; stop the \
-             node, put the live keys in its configuration file, and run `marquee go-live`",
-        ));
+    require_no_sandbox_sales(replica, mode)?;
+    let selling = replica.selling_groups();
+    let view = context.views.current();
+    for group in view.groups().values() {
+        if group.is_written_off() {
+            continue;
+        }
+        match context.query_extended(group.id, Partition::Here, HasGatewayPaymentsQuery).await {
+            Ok(true) => return Err(SettingsError::Refused(GATEWAY_IN_USE)),
+            Err(Failure::TooNew { .. }) => {
+                return Err(SettingsError::Refused(
+                    "nodes of the previous release cannot run without a payment gateway; upgrade all nodes first",
+                ));
+            }
+            Err(failure) if selling.contains(&group.id) => return Err(failure.into()),
+            // A box office without venues may never respond again.
+            Ok(false) | Err(_) => {}
+        }
     }
     if !is_plan {
-        PaymentMode::Live.store(replica, record.version).await?;
+        PaymentMode::WithoutGateway.store(replica, record.version).await?;
+    }
+    Ok(())
+}
+
+/// A running cluster can leave the sandbox mode only while it has no venue, because a sale could otherwise follow the
+/// check.
+fn require_no_sandbox_sales(replica: &Replica, mode: PaymentMode) -> Result<(), SettingsError> {
+    let catalog = replica.catalog_cache().read();
+    let is_in_use = catalog.venues_all().next().is_some()
+        || catalog.organizations().all().any(|organization| organization.payout_account.is_some());
+    if is_in_use && matches!(mode, PaymentMode::Sandbox | PaymentMode::GoingLive) {
+        return Err(SettingsError::Refused(
+            "this installation may have sandbox sales, so it cannot go live while it runs; stop the node, put the \
+             live keys or gateway = \"none\" in its configuration file, and run `marquee go-live`",
+        ));
     }
     Ok(())
 }
@@ -100,11 +189,25 @@ pub(crate) async fn admit_live_key(replica: &Replica, is_plan: bool) -> Result<(
 #[compile_once]
 pub async fn admit_test_payments(replica: &Replica) -> Result<(), SettingsError> {
     let record = replica.context().named_record(PAYMENT_MODE_RECORD).await?;
-    if PaymentMode::from_record(&record) == PaymentMode::Live {
+    if matches!(PaymentMode::from_record(&record), PaymentMode::Live | PaymentMode::WithoutGateway) {
         return Err(SettingsError::Refused(
-            "this installation is live, so test orders would stay in its books; keep the live keys in \
-             cluster.payments, and test on a separate installation",
+            "this installation is live, so test orders would stay in its books; use live keys or \
+             gateway = \"none\" in cluster.payments, and test on a separate installation",
         ));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn group_reports_its_payments_only_once_it_is_upgraded() {
+        let (replica, _store) = Replica::in_memory().await;
+        let read = || HasGatewayPaymentsQuery.read(&replica, &replica.snapshot().unwrap());
+        assert!(matches!(read(), Err(Failure::TooNew { .. })));
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        assert!(!read().unwrap());
+    }
 }

@@ -2,7 +2,8 @@
 //!
 //! A venue's leader only queues e-mails; the leaders of the account shards send them. It must therefore queue them
 //! even if it has no SMTP server itself. A confined box office also inherits the public settings of the gateway and
-//! the sender. The last result is stored, so that it applies after an offline start.
+//! the sender. If the cluster has no gateway, every node drops its sandbox. The last result is stored, so that it
+//! applies after an offline start.
 //!
 //! With [replicated settings](crate::settings), the node's own settings are the cluster's, so it queries no other node.
 
@@ -17,11 +18,13 @@ use marquee_replication::GroupId;
 use marquee_retry::Backoff;
 use marquee_state::directory::{DIRECTORY_GROUP, SHARD_COUNT};
 use marquee_state::partition::Partition;
+use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 use serde::{Deserialize, Serialize};
 
 use crate::context::NodeContext;
 use crate::local_records::LocalRecords;
 use crate::net::ClusterNetwork;
+use crate::payment_mode::PaymentMode;
 use crate::queries::ReadQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 
@@ -39,6 +42,9 @@ pub struct PublicProviders {
     /// The sender of e-mails, or `None` if e-mail is disabled.
     sender: Option<String>,
     is_stripe: bool,
+    /// Whether the directory records that the installation is live without a gateway.
+    #[serde(default)]
+    has_no_gateway: bool,
     gateway_url: Option<String>,
     gateway_public_url: Option<String>,
     publishable_key: Option<String>,
@@ -47,9 +53,14 @@ pub struct PublicProviders {
 impl ReadQuery for ProvidersQuery {
     type Answer = PublicProviders;
 
-    fn read(self, replica: &Replica, _state: &Snapshot) -> Result<Self::Answer, Failure> {
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let settings = replica.context().settings();
-        Ok(PublicProviders::new(&settings.cluster.mail, &settings.cluster.payments))
+        let mut providers = PublicProviders::new(&settings.cluster.mail, &settings.cluster.payments);
+        if replica.id() == DIRECTORY_GROUP && !providers.is_stripe {
+            let record = state.directory().named_record(PAYMENT_MODE_RECORD)?;
+            providers.has_no_gateway = PaymentMode::from_record(&record) == PaymentMode::WithoutGateway;
+        }
+        Ok(providers)
     }
 }
 
@@ -58,6 +69,7 @@ impl PublicProviders {
         Self {
             sender: mail.is_enabled().then(|| mail.from.clone()),
             is_stripe: payments.gateway == GatewayKind::Stripe,
+            has_no_gateway: false,
             gateway_url: payments.url.as_ref().map(|url| url.as_str().to_owned()),
             gateway_public_url: payments.public_url.as_ref().map(|url| url.as_str().to_owned()),
             publishable_key: payments.publishable_key.clone(),
@@ -106,6 +118,11 @@ impl KnownProviders {
         self.mail.is_enabled() || self.fetched.as_ref().is_none_or(|fetched| fetched.sender.is_some())
     }
 
+    pub(crate) fn inherits_no_gateway(&self) -> bool {
+        self.payments.gateway == GatewayKind::Sandbox
+            && self.fetched.as_ref().is_some_and(|fetched| fetched.has_no_gateway)
+    }
+
     fn inherits_gateway(&self) -> bool {
         self.is_confined && self.payments.gateway == GatewayKind::Sandbox && self.payments.url.is_none()
     }
@@ -148,9 +165,12 @@ pub async fn run_lookup_worker(context: Arc<NodeContext>) {
 }
 
 async fn refresh(context: &NodeContext) -> Result<(), Failure> {
+    let uses_own_file = context.settings().network.is_some() && !context.has_replicated_settings();
     let (is_complete, previous) = {
         let known = context.providers.read();
-        (known.mail.is_enabled() && !known.inherits_gateway(), known.fetched.clone())
+        let may_inherit =
+            known.inherits_gateway() || (uses_own_file && known.payments.gateway == GatewayKind::Sandbox);
+        (known.mail.is_enabled() && !may_inherit, known.fetched.clone())
     };
     if is_complete {
         return Ok(());
@@ -218,5 +238,18 @@ mod tests {
         cluster.payments = own.clone();
         known.configure(&mut cluster);
         assert_eq!(cluster.payments, own);
+    }
+
+    #[test]
+    fn cluster_without_a_gateway_overrides_only_the_sandbox() {
+        let fetched = Some(PublicProviders { has_no_gateway: true, ..PublicProviders::default() });
+        let mut known = KnownProviders { fetched, ..KnownProviders::default() };
+        let mut cluster = Cluster::default();
+        cluster.payments.url = PublicUrl::try_from("http://127.0.0.1:1".to_owned()).ok();
+        known.configure(&mut cluster);
+        assert!(known.inherits_no_gateway());
+        cluster.payments.gateway = GatewayKind::Stripe;
+        known.configure(&mut cluster);
+        assert!(!known.inherits_no_gateway());
     }
 }

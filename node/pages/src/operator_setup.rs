@@ -59,7 +59,7 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         )
     };
     let missing = missing_settings(&cluster.seller).join(", ");
-    let has_stripe = cluster.payments.gateway == GatewayKind::Stripe;
+    let has_chosen_gateway = cluster.payments.gateway == GatewayKind::Stripe || !context.has_gateway();
     let has_backup =
         cluster.archive.location.is_some() || last_backup_time(&settings.storage.data_dir).is_some();
     let step = |title, text, is_done, code: &str| SetupStep {
@@ -81,7 +81,7 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         },
         step("launch-legal", "launch-legal-text", missing.is_empty(), &missing),
         step("launch-mail", "launch-mail-text", cluster.mail.is_enabled(), "[cluster.mail]"),
-        step("launch-gateway", "launch-gateway-text", has_stripe, "[cluster.payments]"),
+        step("launch-gateway", "launch-gateway-text", has_chosen_gateway, "[cluster.payments]"),
         SetupStep {
             link: Some((routes::OPERATOR_ORGANIZATIONS.path, "operator-organizations")),
             ..step("launch-seller", "launch-seller-text", has_seller, "")

@@ -5,12 +5,12 @@ use std::process::ExitCode;
 
 use clap::Args;
 use marquee_cluster::payment_mode::PaymentMode;
-use marquee_config::Settings;
+use marquee_config::{ExtendedSettings, Settings};
 use marquee_ledger::BookingNumber;
 use marquee_replication::{Store, StoreOptions};
 use marquee_state::secret_files::SecretFiles;
 
-use super::{CliError, build_runtime, load_settings, output};
+use super::{CliError, build_runtime, load_extended_settings, output};
 use crate::go_live::{GoLiveError, RemovalPlan, StoppedNode};
 use crate::node::{check_providers, inline_secrets, is_replicated_elsewhere, load_membership, store_options};
 
@@ -33,19 +33,23 @@ pub(super) struct GoLiveArgs {
 }
 
 pub(super) fn run(args: &GoLiveArgs) -> Result<ExitCode, CliError> {
-    let mut settings = load_settings(&args.config)?;
-    inline_secrets(&mut settings.cluster.payments.api_key)?;
+    let (mut settings, extended) = load_extended_settings(&args.config)?;
+    if !extended.has_no_gateway {
+        inline_secrets(&mut settings.cluster.payments.api_key)?;
+    }
     let data_dir = &settings.storage.data_dir;
     if !data_dir.join("state.redb").exists() {
         return Err(CliError::usage(format!("{} has no node's data", data_dir.display())));
     }
-    let mode = with_stopped_node(&settings, async |node| preview_and_confirm(node, &settings, args).await)?;
+    let mode = with_stopped_node(&settings, async |node| {
+        preview_and_confirm(node, &settings, &extended, args).await
+    })?;
     // Closing the store has synced the mode, so the node cannot start on partly deleted data after a crash.
     if mode == PaymentMode::GoingLive {
         with_stopped_node(&settings, async |node| Ok(node.remove_sandbox_data().await?))?;
         output::line(
-            "Deleted the sandbox data. Sellers must connect their payout accounts again, and every door scanner \
-             must be online once before it is used.",
+            "Deleted the sandbox data. Sellers who had payout accounts must connect them again, and every door \
+             scanner must be online once before it is used.",
         );
     }
     if mode != PaymentMode::Sandbox {
@@ -75,6 +79,7 @@ fn with_stopped_node<T>(
 async fn preview_and_confirm(
     node: &StoppedNode,
     settings: &Settings,
+    extended: &ExtendedSettings,
     args: &GoLiveArgs,
 ) -> Result<PaymentMode, CliError> {
     require_sandbox(node.mode()?)?;
@@ -88,8 +93,8 @@ async fn preview_and_confirm(
     } else if args.keep_sales {
         if !plan.has_lost_history && data.sales.gateway_orders + data.connected_accounts > 0 {
             return Err(CliError::new(
-                "nothing was changed: the sales cannot be kept, because the live gateway would not know the test \
-                 payments or connected accounts among them",
+                "nothing was changed: the sales cannot be kept, because they include test payments or connected \
+                 test accounts",
             ));
         }
     } else if plan.has_lost_history {
@@ -106,13 +111,14 @@ async fn preview_and_confirm(
         )));
     }
     let payments = &settings.cluster.payments;
-    if payments.is_test_mode() || payments.has_test_publishable_key() {
+    if !extended.has_no_gateway && (payments.is_test_mode() || payments.has_test_publishable_key()) {
         return Err(CliError::usage(format!(
-            "nothing was changed: first put Stripe's live keys in [cluster.payments] of {}",
+            "nothing was changed: first put Stripe's live keys in [cluster.payments] of {}, or gateway = \"none\" to \
+             sell without online card payments",
             args.config.display()
         )));
     }
-    check_providers(settings)?;
+    check_providers(settings, extended)?;
     let next = if args.keep_sales { PaymentMode::Live } else { PaymentMode::GoingLive };
     node.set_mode(next).await?;
     Ok(next)
@@ -122,7 +128,7 @@ fn require_sandbox(mode: PaymentMode) -> Result<(), CliError> {
     if matches!(mode, PaymentMode::Sandbox | PaymentMode::GoingLive) {
         return Ok(());
     }
-    Err(CliError::new(if mode == PaymentMode::Live {
+    Err(CliError::new(if matches!(mode, PaymentMode::Live | PaymentMode::WithoutGateway) {
         "nothing was deleted: this installation is already live"
     } else {
         "nothing was deleted: this node has no record that the installation has only used test payments, so its \

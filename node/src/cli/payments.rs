@@ -603,6 +603,9 @@ pub(super) fn format_differences(result: &ReconciliationResult, plan: bool) -> S
         silent.push_str(&format!("\nOrders that an earlier release left wrong:\n{}", table.render()));
     }
     if differences.is_empty() {
+        if result.is_settled() && *events == 0 && *orders == 0 {
+            return format!("There are no gateway payments to compare.\n{silent}");
+        }
         let summary = if result.is_settled() {
             "The ledger matches the gateway"
         } else {

@@ -58,6 +58,7 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         let payments = &settings.cluster.payments;
         if payments.gateway == GatewayKind::Sandbox
             && payments.url.is_none()
+            && !extended.has_no_gateway
             && !ClusterMembership::is_confined_directory(&settings.storage.data_dir).unwrap_or(false)
         {
             tracing::warn!(

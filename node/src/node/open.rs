@@ -61,7 +61,7 @@ use super::{Node, OpenError};
 use crate::backup::serve_group_copies;
 use crate::catalog_worker::run_catalog_compaction;
 use crate::forecast_worker::run_forecast_worker;
-use crate::go_live::check_start;
+use crate::go_live::{check_start, check_start_without_gateway};
 use crate::groups::{GroupManager, GroupResources};
 use crate::health_monitor::run_health_monitor;
 use crate::overwrite_worker::run_overwrite_worker;
@@ -113,7 +113,8 @@ impl Node {
         let belonging = load_membership(&settings, &files)?;
         let node = belonging.as_ref().map_or(NodeId(1), |belonging| belonging.node());
         let keys = KeyFolder::open(folder)?.with_files(&files);
-        if ["log.redb", "state.redb"].iter().any(|file| folder.join(file).exists()) {
+        let has_data = ["log.redb", "state.redb"].iter().any(|file| folder.join(file).exists());
+        if has_data {
             keys.require_key("ticket")?;
         }
         let accounts = &settings.cluster.accounts;
@@ -122,7 +123,8 @@ impl Node {
         let Secrets { tokens, request_secret, form_secret, ticket_keys, office_key } =
             Secrets::open(&settings, &keys, &files, belonging.as_deref(), &revocations, &views)?;
         let passwords = PasswordHasher::new(&accounts.password, settings.limits.passwords_waiting)?;
-        let mut providers = ProviderBuilder::new(&settings)?;
+        let extended = extended.unwrap_or_default();
+        let mut providers = ProviderBuilder::new(&settings, extended.has_no_gateway)?;
         let key = options.key.clone();
         let has_peers = belonging.as_ref().is_some_and(|belonging| !belonging.peers().is_empty());
         let has_parity = !is_replicated_elsewhere(&settings, belonging.as_deref());
@@ -134,9 +136,14 @@ impl Node {
             let _ = store.close().await;
             return Err(error);
         }
-        let is_test_mode = providers.is_test_mode();
-        if let Err(error) = Box::pin(check_start(&store, belonging.as_deref(), &settings, is_test_mode)).await
-        {
+        let checked = if !extended.has_no_gateway {
+            Box::pin(check_start(&store, belonging.as_deref(), &settings, providers.is_test_mode())).await
+        } else if has_data {
+            Box::pin(check_start_without_gateway(&store, belonging.as_deref(), &settings)).await
+        } else {
+            Ok(())
+        };
+        if let Err(error) = checked {
             let _ = store.close().await;
             let source = std::io::Error::other(error.to_string());
             return Err(MembershipFileError::Io { path: folder.clone(), source }.into());
@@ -179,12 +186,13 @@ impl Node {
         let home_client = LeaderClient::new(node, transport, Arc::clone(&views));
         let context =
             NodeContext::new(copy, Arc::clone(&views), revocations, spread, Arc::clone(&home_client));
-        context.replace_settings(settings.clone(), extended.unwrap_or_default());
+        context.replace_settings(settings.clone(), extended);
         context.set_secret_files(files);
         provider_lookup::load(&context, net.as_deref());
-        if net.as_ref().is_some_and(|net| net.belonging.is_confined()) {
-            for (section, error) in providers.update(&context.settings()) {
-                tracing::error!(section, %error, "failed to apply the settings that this box office inherits");
+        let has_no_gateway = context.is_gateway_turned_off();
+        if has_no_gateway || net.as_ref().is_some_and(|net| net.belonging.is_confined()) {
+            for (section, error) in providers.update(&context.settings(), has_no_gateway) {
+                tracing::error!(section, %error, "failed to apply the settings that this node inherits");
             }
         }
         let watcher = SettingsWatcher::new(&context, ExtendedConditionKind::SettingsUnusable);

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use marquee_config::{
-    GatewayKind, Mail, Payments, PublicUrl, RelaySettings, SecretError, SecretSource, Settings, Wallets,
-    Webhooks,
+    ExtendedSettings, GatewayKind, Mail, Payments, PublicUrl, RelaySettings, SecretError, SecretSource,
+    Settings, Wallets, Webhooks,
 };
 use marquee_http::webhooks::endpoints::allowed_destinations;
 use marquee_mail::{Mailer, MailerOptions, ServerOptions};
@@ -27,8 +27,8 @@ const SANDBOX_URL: &str = "http://127.0.0.1:8081";
 
 /// Checks that the client of every provider can be built from `settings`. Reads the secrets, but connects to
 /// nothing.
-pub(crate) fn check_providers(settings: &Settings) -> Result<(), OpenError> {
-    ProviderBuilder::new(settings).map(drop)
+pub(crate) fn check_providers(settings: &Settings, extended: &ExtendedSettings) -> Result<(), OpenError> {
+    ProviderBuilder::new(settings, extended.has_no_gateway).map(drop)
 }
 
 /// The clients, and the settings that each was built from, with the content of their secrets.
@@ -43,9 +43,9 @@ pub(super) struct ProviderBuilder {
 }
 
 impl ProviderBuilder {
-    pub(super) fn new(settings: &Settings) -> Result<Self, OpenError> {
+    pub(super) fn new(settings: &Settings, has_no_gateway: bool) -> Result<Self, OpenError> {
         let mut builder = Self::default();
-        let failure = builder.update(settings).into_iter().next();
+        let failure = builder.update(settings, has_no_gateway).into_iter().next();
         failure.map_or(Ok(builder), |(_section, error)| Err(error))
     }
 
@@ -56,19 +56,38 @@ impl ProviderBuilder {
 
     /// Rebuilds the clients whose settings or secrets have changed. Returns the sections that failed, which keep
     /// their previous clients.
-    pub(super) fn update(&mut self, settings: &Settings) -> Vec<(&'static str, OpenError)> {
+    pub(super) fn update(
+        &mut self,
+        settings: &Settings,
+        has_no_gateway: bool,
+    ) -> Vec<(&'static str, OpenError)> {
         let cluster = &settings.cluster;
         if self.webhooks.replace(cluster.webhooks.clone()).as_ref() != Some(&cluster.webhooks) {
             self.clients.webhooks = allowed_destinations(cluster.webhooks.receivers)
                 .map(|policy| Arc::new(WebhookClient::new(policy, cluster.webhooks.timeout)));
         }
+        let gateway = if has_no_gateway {
+            self.remove_gateways();
+            Ok(())
+        } else {
+            self.update_gateway(cluster.payments.clone())
+        };
         let results = [
-            ("cluster.payments", self.update_gateway(cluster.payments.clone())),
+            ("cluster.payments", gateway),
             ("cluster.mail", self.update_mailer(cluster.mail.clone(), settings.http.public_url.as_ref())),
             ("cluster.relay", self.update_relay(cluster.relay.clone())),
             ("cluster.wallets", self.update_wallets(cluster.wallets.clone())),
         ];
         results.into_iter().filter_map(|(section, result)| Some((section, result.err()?))).collect()
+    }
+
+    /// Also removes the former gateways, through which a box office could still charge test cards.
+    fn remove_gateways(&mut self) {
+        self.clients.gateways.clear();
+        self.clients.former_gateways.clear();
+        self.clients.gateway_kind = None;
+        self.clients.guarded_gateway = None;
+        self.payments = None;
     }
 
     fn update_gateway(&mut self, mut payments: Payments) -> Result<(), OpenError> {

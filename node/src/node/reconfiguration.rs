@@ -74,9 +74,11 @@ pub(super) async fn run_reconfiguration(
         loop {
             watcher.wait().await;
             let settings = context.settings();
+            let has_no_gateway = context.is_gateway_turned_off();
             // Only replicated settings are checked before they change.
             let is_unchecked = !SettingsFile::exists(&settings.storage.data_dir);
             if is_unchecked
+                && !has_no_gateway
                 && !context.has_test_payments()
                 && settings.cluster.payments.is_test_mode()
                 && let Err(error) = admit_test_payments(&app.replica).await
@@ -84,10 +86,11 @@ pub(super) async fn run_reconfiguration(
                 watcher.report(&app, &[("cluster.payments", error)]);
                 continue;
             }
-            watcher.report(&app, &builder.update(&settings));
+            watcher.report(&app, &builder.update(&settings, has_no_gateway));
             if context.has_test_payments()
                 && !builder.is_test_mode()
                 && is_unchecked
+                && !has_no_gateway
                 && let Err(error) = forget_sandbox_mode(&app.replica).await
             {
                 watcher.report(&app, &[("cluster.payments", error)]);
@@ -132,8 +135,10 @@ pub(super) fn install_providers(
     context.replace_price_validator(is_stripe.then_some::<PriceValidator>(stripe::check_price));
     let mut clients = clients.clone();
     clients.sends_email |= provider_lookup::has_found_sender(context);
+    let has_gateway = clients.gateway_kind.is_some();
     groups.reconfigure(clients);
-    if is_stripe {
+    context.set_has_gateway(has_gateway);
+    if is_stripe || !has_gateway {
         let missing = marquee_pages::selling::legal::missing_settings(&settings.cluster.seller).join(", ");
         if !missing.is_empty() {
             tracing::warn!(

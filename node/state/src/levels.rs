@@ -242,6 +242,9 @@ pub const WHOLE_PURCHASES: Level = marquee_ledger::levels::WHOLE_PURCHASES;
 /// The directory's leader carries out the cancellation of a move whose source was offline.
 pub const PENDING_CANCELLATIONS: Level = Level(21);
 
+/// Every replica understands `cluster.payments.gateway = "none"`.
+pub const NO_GATEWAY: Level = Level(21);
+
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
 pub const LEVEL_GOSSIP_KEY: &str = "level";

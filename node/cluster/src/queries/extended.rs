@@ -105,6 +105,7 @@ extended_queries! {
     RetainedData(super::erasure::RetainedDataQuery),
     Providers(crate::provider_lookup::ProvidersQuery),
     Arrival(crate::migration::standby::ArrivalQuery),
+    HasGatewayPayments(crate::payment_mode::HasGatewayPaymentsQuery),
     HasStatement(super::statements::HasStatementQuery),
     Statements(super::statements::StatementsQuery),
     HasVenue(crate::migration::takeover::HasVenueQuery),

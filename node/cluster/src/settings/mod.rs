@@ -38,7 +38,7 @@ use crate::context::NodeContext;
 use crate::identity::MembershipFileError;
 use crate::limits::LimitsChange;
 use crate::net::ClusterNetwork;
-use crate::payment_mode::{admit_live_key, admit_test_payments};
+use crate::payment_mode::{admit_live_key, admit_no_gateway, admit_test_payments};
 use crate::replica::{Failure, Replica};
 
 /// How often a change is attempted while other changes get ahead of it.
@@ -328,7 +328,7 @@ impl SettingsStore {
         if let Some(file) = self.file.as_ref().filter(|_file| is_file_pending) {
             let latest = LocalCopy { revision: revision.clone(), ..LocalCopy::clone(&copy) };
             let values = latest.apply_edits(file, &file.values.without_missing_files());
-            if copy.is_published() && !values.has_same_gateway(&revision.values) {
+            if copy.is_published() && values.has_other_gateway(&revision.values) {
                 tracing::warn!(
                     "the file changes cluster.payments.gateway; refunds of earlier orders will fail"
                 );
@@ -392,7 +392,7 @@ impl SettingsStore {
         committed.ok_or(SettingsError::Unavailable(Failure::OutcomeUnknown))
     }
 
-    /// Unless `is_plan`, valid settings with a live key end the sandbox mode.
+    /// Unless `is_plan`, valid settings with a live key or without a gateway end the sandbox mode.
     #[compile_once]
     async fn validate(
         &self,
@@ -402,15 +402,19 @@ impl SettingsStore {
     ) -> Result<(), SettingsError> {
         let context = replica.context();
         values.check_replicable()?;
-        let is_test_mode = self.resolve(context, values)?.0.cluster.payments.is_test_mode();
+        let (settings, extended) = self.resolve(context, values)?;
         let view = context.views.current();
         for node in view.members().filter(|node| node.id != self.node) {
             values.check_node(&node.facts.region, &node.facts.http).map_err(|error| {
                 SettingsError::Invalid(format!("on {} ({}), {error}", node.id, node.facts.name))
             })?;
         }
-        let was_test_mode = context.settings().cluster.payments.is_test_mode();
-        match (was_test_mode, is_test_mode) {
+        if extended.has_no_gateway {
+            return admit_no_gateway(replica, is_plan).await;
+        }
+        let was_test_mode =
+            !context.is_gateway_turned_off() && context.settings().cluster.payments.is_test_mode();
+        match (was_test_mode, settings.cluster.payments.is_test_mode()) {
             (true, true) => Ok(()),
             (false, true) => admit_test_payments(replica).await,
             (_, false) => admit_live_key(replica, is_plan).await,

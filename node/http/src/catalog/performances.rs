@@ -89,7 +89,8 @@ pub(crate) struct PerformanceBody {
     /// The cancellation reason given to buyers.
     cancelled_because: Option<String>,
     /// Whether the gateway currently rejects the seller's payments. Orders that need it fail with `sales-suspended`, and
-    /// so do holds, unless there are free tickets or bank transfers.
+    /// so do holds, unless there are free tickets or bank transfers. Also true for paid tickets if the installation has no
+    /// gateway. Orders that need one then fail with `no-payment-gateway`.
     online_payment_blocked: bool,
     /// ISO 4217 code of all prices.
     currency: String,
@@ -293,9 +294,12 @@ impl PerformanceBody {
         let free = Availability::load_many(app, &ids)?;
         let index = app.replica.catalog_cache().read();
         let listed = performances.iter().zip(free);
-        Ok(listed
-            .filter_map(|(performance, free)| Self::new(&index, performance, free, now_ms, with_hidden))
-            .collect())
+        let bodies = listed.filter_map(|(performance, free)| {
+            let mut body = Self::new(&index, performance, free, now_ms, with_hidden)?;
+            body.online_payment_blocked |= app.selling.options_without_gateway(performance.id).is_some();
+            Some(body)
+        });
+        Ok(bodies.collect())
     }
 
     /// Loads a performance for its organizer, with the hidden ticket types.

@@ -120,7 +120,7 @@ pub(super) async fn change_cluster_settings(
         // Validation also brings this node's values up to date.
         store.change(&app.replica, &form.set, &form.unset, true).await?;
         let current = store.values();
-        if !current.has_same_gateway(&current.merged(&form.set, &form.unset)) {
+        if current.has_other_gateway(&current.merged(&form.set, &form.unset)) {
             return Err(refusal(
                 "Nothing was changed: after a change of cluster.payments.gateway, the former gateway's webhooks are \
                  rejected, and refunds of its orders fail once a node restarts. Add --force to change it anyway.",

@@ -90,7 +90,7 @@ impl HomeHighlights {
         // The lists are cached, and do not know whether a seller can take payments.
         let is_offered = |listed: &&ListedEvent| {
             let state = listed.next.as_ref().map(|next| SaleState::of(app, next, false, now_ms));
-            matches!(state, Some(SaleState::OnSale | SaleState::NotYet))
+            matches!(state, Some(SaleState::OnSale | SaleState::NotYet | SaleState::BoxOffice))
         };
         let promoted: Vec<ListedEvent> = promoted.iter().filter(is_offered).cloned().collect();
         let cards = |listed: &[ListedEvent]| listed.iter().filter(is_offered).map(card).collect::<Vec<_>>();

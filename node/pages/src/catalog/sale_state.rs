@@ -14,6 +14,8 @@ const PERFORMANCES_MAX: usize = 60;
 pub(crate) enum SaleState {
     OnSale,
     NotYet,
+    /// There is no gateway, and no other way to pay online.
+    BoxOffice,
     SoldOut,
     /// The seller is suspended or cannot take payments.
     Stopped,
@@ -36,6 +38,8 @@ impl SaleState {
             Self::NotYet
         } else if is_sold_out {
             Self::SoldOut
+        } else if app.selling.is_sold_only_at_box_office(performance.id) {
+            Self::BoxOffice
         } else {
             Self::OnSale
         }
@@ -58,6 +62,7 @@ impl SaleState {
             }
             Self::SoldOut => texts.t("sold-out").into_owned(),
             Self::Stopped => texts.t("sale-is-stopped").into_owned(),
+            Self::BoxOffice => texts.t("box-office-only").into_owned(),
             Self::Ended => texts.t("sale-is-over").into_owned(),
             Self::Cancelled => texts.t("cancelled").into_owned(),
         })

@@ -95,6 +95,7 @@ pub(super) fn performance_badge(
         _ if is_draft || schedule.is_planned() => ("draft", "warn", localizer.t("draft-label")),
         SaleState::Ended => ("sale-over", "", localizer.t("org-status-sale-over")),
         SaleState::Stopped => ("stopped", "warn", localizer.t("sale-is-stopped")),
+        SaleState::BoxOffice => ("on-sale", "good", localizer.t("box-office-only")),
         SaleState::NotYet => ("not-yet", "warn", localizer.t("org-status-not-yet")),
         SaleState::SoldOut => ("sold-out", "good", localizer.t("org-status-sold-out")),
         SaleState::OnSale => ("on-sale", "good", localizer.t("org-status-on-sale")),

@@ -7,8 +7,8 @@ use marquee_http::web::cookies;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::cards::{CardSplit, CardState, MAX_CARDS_PER_PAYMENT};
 use marquee_ledger::ids::CardId;
-use marquee_ledger::{Hold, HoldId, VenueId, levels};
-use marquee_services::office::read_ledger;
+use marquee_ledger::{Hold, HoldId, levels};
+use marquee_services::catalog::card_products::has_cards;
 use marquee_services::selling::gift_cards::{card_balance, own_cards, quote_cards};
 use marquee_texts::Texts;
 
@@ -74,13 +74,6 @@ pub(super) fn remembered_cards<'h>(headers: &'h HeaderMap, basket: &Basket) -> O
     parse_holds(holds).into_iter().any(|hold| basket.line(hold).is_some()).then_some(applied)
 }
 
-/// Returns whether the venue sells cards, or has issued or imported one.
-fn has_cards(page_context: &PageContext, venue: VenueId) -> Result<bool, Problem> {
-    let replica = &page_context.app.replica;
-    let has_products = replica.catalog_cache().read().card_products(venue).next().is_some();
-    Ok(has_products || !read_ledger(replica, |ledger| ledger.cards(venue.partition(), None, 1))?.is_empty())
-}
-
 fn cookie_name(hold: HoldId) -> String {
     format!("{}{}", cookies::GIFT_CARDS_PREFIX, hold.partition())
 }
@@ -114,7 +107,7 @@ impl CheckoutForm {
             .venue_by_number(hold.partition())
             .map(|venue| venue.id);
         let Some(venue) = venue.filter(|_venue| !entered.is_empty()) else { return Ok(()) };
-        let is_card = has_cards(page_context, venue)?
+        let is_card = has_cards(&page_context.app.replica, venue)?
             && match card_balance(&page_context.context(), venue, &entered) {
                 Ok(_state) => true,
                 Err(problem) => problem.code() == kinds::GIFT_CARD_BLOCKED.code,
@@ -138,7 +131,7 @@ impl CardsView {
         let mut view = Self {
             is_offered: page_context.app.replica.feature_level() >= levels::CARDS
                 && basket.lines.iter().any(|line| line.kind.is_admission() && line.hold.amount_due() > 0)
-                && has_cards(page_context, basket.first().details.performance.venue)?,
+                && has_cards(&page_context.app.replica, basket.first().details.performance.venue)?,
             rest: priced.iter().map(Hold::amount_due).sum(),
             ..Self::default()
         };

@@ -28,6 +28,7 @@ use super::checkout_repeats::RepeatedChoice;
 use super::checkout_savings::{PackageSaving, find_saving};
 use super::exchange_review::ExchangeReview;
 use super::order_summary::OrderSummary;
+use super::payment_options::{describe_options, describe_surcharge};
 use super::performance_text::{describe_performance, merge_terms};
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::format_countdown;
@@ -47,6 +48,7 @@ const PAY_OBLIGATION_COUNTRIES: [&str; 31] = [
 #[template(path = "checkout.html")]
 struct CheckoutPage {
     frame: PageLayout,
+    texts: Texts,
     hold: HoldId,
     /// All displayed holds. The form orders exactly these.
     holds: String,
@@ -96,6 +98,7 @@ struct CheckoutPage {
     payment_account: Option<String>,
     bank_transfer: Option<BankTransferChoice>,
     is_payment_blocked: bool,
+    has_gateway: bool,
     seller: LegalSeller,
     policies: Vec<String>,
     problem: Option<ProblemView>,
@@ -112,6 +115,18 @@ impl CheckoutPage {
     /// Returns whether there is anything to choose besides a code.
     fn has_options(&self) -> bool {
         self.donation.is_some() || self.lines.iter().any(LineView::has_options)
+    }
+
+    /// Returns the buyer's alternatives if something is due, and there is neither a gateway nor a bank transfer.
+    fn unpayable_notice(&self) -> Option<String> {
+        let transfer = self.bank_transfer.as_ref();
+        if self.is_free || self.has_gateway || transfer.is_some_and(|transfer| transfer.is_allowed) {
+            None
+        } else if self.exchange.is_some() {
+            Some(describe_surcharge(self.texts, self.cards.is_offered))
+        } else {
+            Some(describe_options(self.texts, transfer.is_some(), self.cards.is_offered))
+        }
     }
 
     /// Seats that staff chose stay, because the buyer may not be allowed to choose others.
@@ -246,8 +261,10 @@ async fn build_page(
         .lines
         .iter()
         .map(|line| (line.details.event.facts.title.clone(), cancellation_policy_text(texts, line, now_ms)));
+    let has_gateway = page_context.app.replica.context().has_gateway();
     Ok(CheckoutPage {
         frame,
+        texts,
         hold: basket.id,
         holds: format_holds(&basket.ids()),
         performance: hold.performance,
@@ -255,7 +272,11 @@ async fn build_page(
         has_only_cards: basket.lines.iter().all(|line| !line.kind.is_admission()),
         has_seats: hold.places.iter().any(|held| matches!(held.place, SeatOrArea::Seat(_))),
         order_button: texts.with(
-            order_button_key(&details.venue.facts.country, texts.language()),
+            if has_gateway {
+                order_button_key(&details.venue.facts.country, texts.language())
+            } else {
+                "order-and-pay"
+            },
             "amount",
             texts.money(amount_due, currency),
         ),
@@ -294,7 +315,9 @@ async fn build_page(
             .app
             .outbox
             .payment_form(selling.gateway_name(), Money { amount: amount_due, currency }),
-        bank_transfer: BankTransferChoice::new(page_context, basket, is_verified, form.is_paid_later()),
+        bank_transfer: BankTransferChoice::new(page_context, basket, is_verified, form.is_paid_later())
+            .filter(|_transfer| hold.exchange.is_none()),
+        has_gateway,
         is_payment_blocked: page_context.app.selling.is_payment_blocked(details.performance.id),
         payment_account: selling.connected_seller(hold.performance).map(|(account, _name)| account),
         seller: selling.legal_seller(details, None),

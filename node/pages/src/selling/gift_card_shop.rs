@@ -108,7 +108,7 @@ pub(crate) fn products_on_sale(
 ) -> Result<Vec<(PerformanceId, Arc<CardProduct>)>, Problem> {
     let app = &page_context.app;
     let mut products = list_products(&page_context.context(), venue)?;
-    let is_online = !app.is_box_office_only(venue.partition());
+    let is_online = app.replica.context().has_gateway() && !app.is_box_office_only(venue.partition());
     products
         .retain(|(id, product)| is_online && product.is_on_sale && !app.selling.is_online_sale_stopped(*id));
     Ok(products)

@@ -31,6 +31,7 @@ pub mod legal;
 pub(crate) mod order_summary;
 pub(crate) mod packages;
 mod payment_notices;
+pub(crate) mod payment_options;
 pub(crate) mod performance_text;
 pub(crate) mod remembered_bookings;
 pub(crate) mod seat_selection;

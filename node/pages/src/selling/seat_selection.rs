@@ -29,6 +29,7 @@ use crate::catalog::sale_state::SaleState;
 use crate::selling::code_link::{CodeLinkView, LinkedCode, offer_json};
 use crate::selling::exchange::{ExchangeSeats, FormPairs, find_field};
 use crate::selling::packages::seats::PackageSeats;
+use crate::selling::payment_options::{describe_surcharge, payment_notice};
 use crate::selling::ticket_form::{
     TicketForm, code_query, concession_index, parse_quantity, parse_tickets, tickets_per_hold,
 };
@@ -68,7 +69,7 @@ struct PerformancePage {
     party_max: Option<u32>,
     /// Whether the venue's box office is selling offline. The map then shows the last known state.
     is_box_office_only: bool,
-    is_payment_blocked: bool,
+    payment_notice: Option<String>,
     legend: Vec<LegendEntry>,
     /// The early-bird tier and the fees per order. Empty if there are none.
     price_notice: String,
@@ -198,7 +199,7 @@ pub(super) fn show_exchange_seats(
     seats: ExchangeSeats,
     problem: Option<&Problem>,
 ) -> Result<Response, Problem> {
-    let page = PerformancePage {
+    let mut page = PerformancePage {
         frame,
         closed: None,
         returns: None,
@@ -210,6 +211,9 @@ pub(super) fn show_exchange_seats(
         exchange: Some(seats),
         ..build_page(page_context, id, problem, false, &LinkedCode::default())?
     };
+    if let Some(options) = page_context.app.selling.options_without_gateway(id) {
+        page.payment_notice = Some(describe_surcharge(page_context.texts(), options.has_cards));
+    }
     render_step(page_context, page, problem)
 }
 
@@ -253,6 +257,7 @@ pub(crate) fn show_package_seats(
     }
     if seats.is_seat_move {
         page.is_seat_move = true;
+        page.payment_notice = None;
         // The map leaves no room in the page's size budget for the scripts of these two header links.
         page.frame.is_told = false;
         page.frame.support = false;
@@ -354,7 +359,9 @@ fn build_page(
         returns,
         party_max,
         is_box_office_only,
-        is_payment_blocked: selling.is_payment_blocked(id),
+        payment_notice: payment_notice(page_context, &[id]).filter(|_notice| {
+            !matches!(state, SaleState::BoxOffice | SaleState::Ended | SaleState::Cancelled)
+        }),
         legend: build_price_legend(texts, &hall, &table),
         price_notice: price_notice_with_limits(texts, &details.performance, &limits, &details.zone, now_ms),
         order_fees: order_fee_notice(texts, &details.performance),
@@ -398,6 +405,10 @@ fn sales_closed_notice(
         SaleState::Ended => Some(SalesClosedNotice {
             title: texts.t("problem-sale-over"),
             words: texts.t("not-sold-online").into_owned(),
+        }),
+        SaleState::BoxOffice => Some(SalesClosedNotice {
+            title: texts.t("box-office-only"),
+            words: texts.t("no-gateway-box-office").into_owned(),
         }),
         SaleState::Stopped => Some(SalesClosedNotice {
             title: texts.t("problem-sales-suspended"),

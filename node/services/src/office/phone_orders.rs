@@ -93,7 +93,10 @@ pub async fn send_renewal_link(
         return Err(SalesError::Suspended.into());
     }
     // The link of an unpublished package would not open.
-    packages::public_package(node, package.id).await?;
+    let offer = packages::public_package(node, package.id).await?;
+    if !node.selling().accepts_payment_link(&offer.dates) {
+        return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY));
+    }
     let until_ms = package.definition.renewal.map_or(0, |terms| terms.until_ms);
     let Ok(to) = parse_recipient(&renewal.buyer.email) else { return Ok((renewal, until_ms, false)) };
     link_quotas(node, package.id.partition(), &to).count(key).await?;
@@ -142,6 +145,10 @@ async fn issue_link(
 ) -> Result<PhoneOrder, Problem> {
     let id = request.reservation;
     node.selling().check_hold_not_suspended(id)?;
+    let reservation = node.selling().find_hold(id)?;
+    if reservation.is_some_and(|hold| !node.selling().accepts_payment_link(&[hold.performance])) {
+        return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY));
+    }
     let command = ExtendedCommand::IssuePaymentLink(Box::new(request));
     match node.replica().submit_extended(key, command).await?.result {
         Ok(_done) => read_phone_order(node, id),

@@ -105,6 +105,9 @@ fn find_obstacle(
         Some(Problem::new(kinds::PAID_SEPARATELY))
     } else if is_stopped {
         Some(SalesError::Suspended.into())
+    } else if matches!(basket.trade, BasketTrade::PaymentLink { .. }) && !selling.accepts_payment_link(&sold)
+    {
+        Some(Problem::new(kinds::NO_PAYMENT_GATEWAY))
     } else {
         lacks_consent.then(|| Problem::new(kinds::GUEST_CONSENT_REQUIRED))
     })

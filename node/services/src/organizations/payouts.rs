@@ -250,6 +250,10 @@ async fn open_gateway_form(
     country: Option<Country>,
 ) -> Result<(PayoutAccount, String), Problem> {
     let (replica, gateway) = (context.replica(), context.selling().gateway_name());
+    if !replica.context().has_gateway() {
+        return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY)
+            .detail("there is no gateway at which to connect an account"));
+    }
     let caller = Box::pin(replica.context().account(replica.id(), context.account()?.account)).await?;
     let email =
         caller.map_or_else(|| record.profile.contact_email.clone(), |caller| caller.email.to_string());

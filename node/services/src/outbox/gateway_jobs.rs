@@ -81,6 +81,7 @@ pub async fn run_gateway_jobs(node: &dyn NodeServices) {
         let is_busy = context.load.is_shedding(WorkClass::Background) || context.rush.is_rush(Instant::now());
         let directory = context
             .replica(DIRECTORY_GROUP)
+            .filter(|_directory| context.has_gateway())
             .filter(|directory| directory.is_leader() && directory.feature_level() >= levels::TRANSACTIONS);
         if directory.is_none() {
             schedule.failing.clear();

@@ -266,10 +266,12 @@ impl Outbox {
 }
 
 pub(super) fn unknown_gateway(name: &str) -> GatewayError {
-    GatewayError::Refused {
-        code: GATEWAY_UNKNOWN.to_owned(),
-        message: format!("the gateway {name} is not configured"),
-    }
+    let message = if name == marquee_config::NO_GATEWAY {
+        "this installation has no payment gateway".to_owned()
+    } else {
+        format!("the gateway {name} is not configured")
+    };
+    GatewayError::Refused { code: GATEWAY_UNKNOWN.to_owned(), message }
 }
 
 /// Returns whether the gateway does not know the object or the kind of lookup. An inaccessible account proves neither.

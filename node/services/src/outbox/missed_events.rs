@@ -139,7 +139,7 @@ pub async fn run_event_polling(node: &dyn NodeServices) {
         let is_responsible = context.replica(DIRECTORY_GROUP).is_some_and(|directory| {
             directory.is_leader() && directory.feature_level() >= levels::GATEWAY_TRACKING
         });
-        if !is_responsible || !is_configured(&node.settings().cluster.payments) {
+        if !is_responsible || !context.has_gateway() || !is_configured(&node.settings().cluster.payments) {
             accounts.clear();
         } else if !context.load.is_shedding(WorkClass::Background) && !context.rush.is_rush(Instant::now()) {
             former.refresh(node).await;

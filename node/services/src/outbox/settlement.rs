@@ -180,7 +180,11 @@ impl Outbox {
 
     pub(super) fn comparison_scope(&self, gateway: &str, books: &Books) -> Scope {
         let now_ms = self.0.replica.now_ms();
-        let begun = books.venues.iter().filter(|venue| !venue.time.is_empty() && venue.time.start <= now_ms);
+        let has_gateway = self.0.replica.context().has_gateway();
+        let begun = books
+            .venues
+            .iter()
+            .filter(|venue| has_gateway && !venue.time.is_empty() && venue.time.start <= now_ms);
         Scope {
             gateway: gateway.to_owned(),
             account: self.seller_account(gateway, books.seller),

@@ -49,7 +49,7 @@ pub async fn run_wallet_registration(node: &dyn NodeServices) {
         tokio::time::sleep(ROUND_INTERVAL).await;
         let is_leader = context.replica(DIRECTORY_GROUP).is_some_and(|directory| directory.is_leader());
         let is_busy = context.load.is_shedding(WorkClass::Background) || context.rush.is_rush(Instant::now());
-        if !is_leader || is_busy {
+        if !is_leader || is_busy || !context.has_gateway() {
             continue;
         }
         let gateway = node.selling().gateway_name();

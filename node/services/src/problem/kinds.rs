@@ -322,6 +322,8 @@ kinds! {
         "Show the buyer the amount in \"total\", and book again with it.";
     BELOW_MINIMUM_CHARGE = 422 "below-minimum-charge", "The total is below the gateway's minimum charge",
         "Raise the total to \"minimum\", for example with another ticket.";
+    NO_PAYMENT_GATEWAY = 409 "no-payment-gateway", "This site takes no card payments online",
+        "Pay by bank transfer or with gift cards that cover the total, where offered, or buy at the box office.";
     INVALID_ANSWER = 422 "invalid-answer", "An answer is missing or invalid",
         "Answer every required question, use the listed choices, and send no other keys.";
     PARTIAL_GROUP_RETURN = 409 "partial-group-return", "Tickets with a group discount must be canceled or exchanged together",

@@ -8,6 +8,7 @@ use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::order_extension::OrderExtension;
 use marquee_ledger::placement::{OrderPlacement, OrderSeats};
+use marquee_ledger::pricing::PricingRefusal;
 use marquee_ledger::{
     Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, OrderId, Outcome, PerformanceId,
     Refusal, RequestKey, levels,
@@ -17,7 +18,7 @@ use super::baskets::{about_hold, basket_limit, basket_problem};
 use super::documents::has_billing_address;
 use super::unpaid_limit::{ClientNetwork, is_paid};
 use super::{SalesError, SalesService, unexpected_outcome};
-use crate::Problem;
+use crate::{Problem, kinds};
 
 /// The steps that a prepared payment needs once the ledger has answered.
 struct PreparedPayment {
@@ -48,8 +49,9 @@ impl SalesService {
     ) -> Result<PlacedBasket, SalesError> {
         let hold = placement.seats.hold();
         let requested = placement.seats.request().map(|request| request.performance);
-        let prepared =
-            self.prepare_payment(key, &placement.seats, &placement.buyer, &mut placement.payment).await?;
+        let prepared = self
+            .prepare_payment(key, &placement.seats, &placement.buyer, &mut placement.payment, false)
+            .await?;
         let counted = match placement.seats.request() {
             Some(request) => self.count_unpaid_seats(from, key, request)?,
             None => None,
@@ -96,7 +98,10 @@ impl SalesService {
         // The holds have one seller and currency, so the first one stands for all.
         let &(first, secret) = holds.first().ok_or_else(basket_limit)?;
         let seats = OrderSeats::Held { hold: first, secret };
-        let prepared = self.prepare_payment(key, &seats, &basket.buyer, &mut basket.payment).await?;
+        let has_cards = !basket.cards.is_empty();
+        let prepared =
+            self.prepare_payment(key, &seats, &basket.buyer, &mut basket.payment, has_cards).await?;
+        let forbids_rest = self.require_cards_to_pay_all(&mut basket);
         if self.0.replica.feature_level() < levels::WHOLE_PURCHASES {
             basket.extension = OrderExtension::default();
         }
@@ -106,6 +111,9 @@ impl SalesService {
         let placed = match self.0.replica.submit_extended(key, command).await?.result {
             Ok(ExtendedOutcome::BasketOrdered(placed)) => placed,
             Ok(other) => return Err(Problem::unexpected(&other)),
+            Err(ExtendedRefusal::Base(Refusal::Pricing(PricingRefusal::TotalChanged(_)))) if forbids_rest => {
+                return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY));
+            }
             Err(ExtendedRefusal::Base(refusal)) => {
                 return Err((prepared.explain)(SalesError::Refused(refusal)).into());
             }
@@ -148,6 +156,7 @@ impl SalesService {
         seats: &OrderSeats,
         buyer: &Buyer,
         payment: &mut PaymentChoice,
+        has_cards: bool,
     ) -> Result<PreparedPayment, SalesError> {
         let hold = seats.hold();
         let requested = seats.request().map(|request| request.performance);
@@ -167,7 +176,7 @@ impl SalesService {
             Some(hold) => Ok(self.find_hold(hold)?.map(|found| found.performance)),
             None => Ok(requested),
         };
-        self.complete_checkout(payment, find_performance)?;
+        self.complete_checkout(payment, has_cards, find_performance)?;
         let explain = self.limit_to_free_orders(payment, find_performance)?;
         Ok(PreparedPayment { needs_invoice, explain })
     }

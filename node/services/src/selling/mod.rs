@@ -69,6 +69,7 @@ pub mod waiting_invoices;
 pub mod waitlist;
 pub mod waitlist_offers;
 pub mod wallets;
+mod without_gateway;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -85,7 +86,7 @@ use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_cluster::trace::BOOKING_TARGET;
-use marquee_config::GatewayKind;
+use marquee_config::{GatewayKind, NO_GATEWAY};
 use marquee_ledger::read::{self, Availability};
 use marquee_ledger::rows_read;
 use marquee_ledger::terms::PerformanceStatus;
@@ -99,6 +100,7 @@ use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 pub use sellers::LegalSeller;
 use unpaid_limit::{UnpaidLimitExceeded, UnpaidSeatLimiter};
+pub use without_gateway::PaymentOptions;
 
 /// The sales service. Cheap to clone.
 #[derive(Clone)]
@@ -275,9 +277,12 @@ impl SalesService {
         &self.0.replica
     }
 
-    /// Returns the name of the configured payment gateway.
+    /// Returns the name of the configured payment gateway, or [`NO_GATEWAY`].
     #[must_use]
     pub fn gateway_name(&self) -> &'static str {
+        if !self.0.replica.context().has_gateway() {
+            return NO_GATEWAY;
+        }
         match self.0.settings.load().gateway {
             GatewayKind::Sandbox => "sandbox",
             GatewayKind::Stripe => "stripe",

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use marquee_cluster::replica::{Failure, Replica};
+use marquee_config::SignUpMode;
 use marquee_ledger::command::PaymentChoice;
 use marquee_ledger::connected_charge::ConnectedCharge;
 use marquee_ledger::order::BANK_TRANSFER_GATEWAY;
@@ -77,8 +78,11 @@ impl SalesService {
         })
     }
 
+    /// Without a gateway, no seller can connect an account, so the rule remains only for sellers whom nobody approves.
     fn requires_connected_accounts(&self) -> bool {
-        self.0.replica.context().extended_settings().require_connected_account
+        let context = self.0.replica.context();
+        context.extended_settings().require_connected_account
+            && (context.has_gateway() || self.0.settings.load().organizations.sign_up == SignUpMode::Open)
     }
 
     fn is_free_only(&self, performance: PerformanceId) -> bool {

@@ -2,6 +2,7 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_config::NO_GATEWAY;
 use marquee_ledger::checkout::Repricing;
 use marquee_ledger::command::{HoldRequest, PaymentChoice, PlacedHold};
 use marquee_ledger::pricing::{Percent, PricingRefusal, SaleKind};
@@ -66,16 +67,22 @@ impl SalesService {
 
     /// Gives an order a checkout form, so that the ledger checks required questions, and sets the gateway's minimum
     /// charge. `performance` is called only for a gateway that has a minimum.
+    ///
+    /// Without a gateway, no amount reaches the minimum. Cards would leave the minimum to pay, so their orders have
+    /// [another check](Self::require_cards_to_pay_all).
     pub(super) fn complete_checkout(
         &self,
         payment: &mut PaymentChoice,
+        has_cards: bool,
         performance: impl FnOnce() -> Result<Option<PerformanceId>, Failure>,
     ) -> Result<(), Failure> {
         if !self.has_order_lines() {
             return Ok(());
         }
         let checkout = payment.checkout.get_or_insert_default();
-        if let Some(minimum_charge) = marquee_payments::minimum_charge_of(&payment.gateway)
+        if payment.gateway == NO_GATEWAY && !has_cards {
+            checkout.minimum_charge = i64::MAX;
+        } else if let Some(minimum_charge) = marquee_payments::minimum_charge_of(&payment.gateway)
             && let Some(performance) = performance()?.and_then(|id| self.performance_or_draft(id))
         {
             checkout.minimum_charge = minimum_charge(performance.sale.currency.code());

@@ -25,6 +25,7 @@ use marquee_state::messages::{Message, MessageDraft, MessageId, MessageStatus, M
 use marquee_state::partition::Partition;
 
 use super::unpaid_limit::{ClientNetwork, SeatRequest};
+use super::without_gateway::accepts_offers;
 use super::{SalesError, SalesService};
 use crate::messaging::queueing::{SHARD_TIMEOUT, queue_messages};
 use crate::organizations::{payment_blocks, suspension};
@@ -55,6 +56,7 @@ impl SalesService {
         let (replica, now_ms) = (&self.0.replica, self.0.replica.now_ms());
         self.0.settings.load().writes
             && replica.feature_level() >= levels::ORDER_LINES
+            && accepts_offers(replica, id)
             && self.performance_details(id).is_some_and(|showing| {
                 let schedule = &showing.performance.schedule;
                 let end_ms = offers_end_ms(schedule.starts_at_ms, schedule.sold_until_ms());
@@ -332,7 +334,7 @@ async fn process_waitlist(
         queue_messages(replica, cancellation_messages(performance, &entries)).await?;
     }
     let has_ended = replica.now_ms() >= offers_end_ms(sale.terms.starts_at_ms, sale.terms.sales_end_ms());
-    if is_cancelled || has_ended || has_opted_out || !has_mail {
+    if is_cancelled || has_ended || has_opted_out || !has_mail || !accepts_offers(replica, performance) {
         for _step in 0..list.waiting.div_ceil(CLOSED_PARTIES_MAX) {
             submit(replica, performance, WaitlistCommand::Close).await?;
         }

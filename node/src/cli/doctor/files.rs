@@ -44,7 +44,9 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
         findings.push(Finding::failed(detail, "create the directory, and let the node's user read it"));
     }
     let missing = missing_settings(seller);
-    if settings.cluster.payments.gateway == GatewayKind::Stripe && !missing.is_empty() {
+    let may_be_live =
+        settings.cluster.payments.gateway == GatewayKind::Stripe || target.extended.has_no_gateway;
+    if may_be_live && !missing.is_empty() {
         let detail = format!("seller details or legal pages are missing: {}", missing.join(", "));
         findings.push(Finding::warning(detail, "complete cluster.seller and write the pages"));
     }

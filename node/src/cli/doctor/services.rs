@@ -12,6 +12,9 @@ use crate::node::{OpenError, build_email_sender, build_gateways};
 
 /// Lists the gateway's latest events, which needs the API key and changes nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
+    if target.extended.has_no_gateway {
+        return vec![Finding::ok("turned off, so the shop takes no card payments")];
+    }
     let payments = &target.settings.cluster.payments;
     let is_unset = payments.gateway == GatewayKind::Sandbox && payments.url.is_none();
     if payments.via_full_node || (is_unset && is_confined(target)) {
@@ -57,7 +60,8 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     }
     if payments.gateway == GatewayKind::Sandbox {
         let detail = "the sandbox gateway accepts test cards and moves no money";
-        findings.push(Finding::warning(detail, "configure Stripe in [cluster.payments] for real sales"));
+        let fix = "for real sales, configure Stripe or gateway = \"none\" in [cluster.payments]";
+        findings.push(Finding::warning(detail, fix));
     }
     findings
 }

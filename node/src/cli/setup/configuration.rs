@@ -20,6 +20,7 @@ pub(super) const CLUSTER_EXAMPLES: &str = r#"
 require_connected_account = true
 
 # Without this section, the node uses the sandbox gateway, which moves no money.
+# For real sales without online card payments, set only gateway = "none".
 #[cluster.payments]
 #gateway = "stripe"
 #api_key = { file = "/etc/marquee/stripe.key" }

@@ -107,7 +107,8 @@ pub(super) fn init(args: &InitArgs) -> Result<ExitCode, CliError> {
     output::text(&format!(
         "Created {config}, the encrypted data directory {} and the operator {}.\n\nNext steps:\n  \
          Add your payment gateway, mail server and seller details to {config}.\n  \
-         Until you add a gateway, test purchases need the sandbox. Keep it running with: marquee gateway --node {}\n{}",
+         Until you add a gateway, test purchases need the sandbox. Keep it running with: marquee gateway --node {}\n  \
+         To sell without online card payments, set gateway = \"none\" in [cluster.payments]. Every sale is then real.\n{}",
         paths.data_dir.display(),
         args.operator.as_str(),
         args.node.public_url,

@@ -10,3 +10,4 @@ mod gateway_jobs;
 mod invoices;
 mod payment_rehearsal;
 pub(crate) mod payouts;
+pub(crate) mod without_gateway;

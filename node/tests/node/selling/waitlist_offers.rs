@@ -16,6 +16,7 @@ use crate::messaging::transactional_email::{
     first_link, start_with_mail, start_with_mail_settings, wait_for_email,
 };
 use crate::organizer::organizer_browser;
+use crate::payments::without_gateway::turn_gateway_off;
 use crate::web::pages::{Browser, assert_page, body_text, field_value};
 
 async fn set_offers(show: &SalesFixture, waitlist_offers: bool) {
@@ -243,5 +244,20 @@ async fn page_and_api_ask_for_a_wheelchair_space() {
     let statuses = show.house.app.selling.seat_statuses(id).await.unwrap().unwrap().statuses;
     let held = (0..10).filter(|seat| statuses[*seat] == marquee_ledger::change::SeatStatus::Held);
     assert_eq!(Vec::from_iter(held), [0, 1, 5]);
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn list_closes_when_no_offer_could_be_paid() {
+    let (show, catcher) = start_with_mail().await;
+    Box::pin(sell_out(&show)).await;
+    Box::pin(join(&show, &catcher, "ann@example.com", json!({"quantity": 1}))).await;
+    turn_gateway_off(&show).await;
+    assert!(!show.house.app.selling.takes_waiting_parties(show.performance));
+    let replica = &show.house.app.replica;
+    process_waitlists(replica, true).await.unwrap();
+    assert!(
+        replica.snapshot().unwrap().ledger().unwrap().party_entries(show.performance).unwrap().is_empty()
+    );
     show.close().await;
 }

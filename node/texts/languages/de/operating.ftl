@@ -260,8 +260,8 @@ launch-legal = Firmenangaben und Rechtstexte ergänzen
 launch-legal-text = Käufer sehen sie an der Kasse. Es fehlt noch:
 launch-mail = E-Mail einrichten
 launch-mail-text = Tickets, Einladungen, neue Passwörter und Störungsmeldungen brauchen einen SMTP-Server. Füllen Sie diesen Abschnitt aus:
-launch-gateway = Stripe verbinden
-launch-gateway-text = Beginnen Sie mit Ihren Testschlüsseln von Stripe. Füllen Sie diesen Abschnitt aus:
+launch-gateway = Online-Zahlung festlegen
+launch-gateway-text = Für Kartenzahlungen beginnen Sie mit Ihren Testschlüsseln von Stripe. Genügen Überweisung und Kasse, setzen Sie beim Wechsel in den Echtbetrieb gateway = "none". Beides gehört in diesen Abschnitt:
 launch-seller = Den ersten Veranstalter freigeben
 launch-seller-text = Veranstalter bewerben sich auf Ihrer Website. Für eigene Veranstaltungen fahren Sie mit dem nächsten Schritt fort.
 launch-event = Eine Veranstaltung veröffentlichen
@@ -271,5 +271,5 @@ launch-purchase-text = Kaufen Sie ein Ticket mit einer Testkarte, prüfen Sie di
 launch-backup = Sicherungen einrichten
 launch-backup-text = Dieser Knoten hat noch keine Sicherung erstellt. Schalten Sie die fortlaufende Sicherung ein oder planen Sie diesen Befehl:
 launch-live = In den Echtbetrieb wechseln
-launch-live-text = Dabei werden alle Bestellungen, Tickets und Auszahlungskonten gelöscht. Spielstätten, Säle, Veranstaltungen und Preislisten bleiben. Tun Sie das, bevor Sie Knoten hinzufügen. Stoppen Sie den Knoten, tragen Sie Ihre Live-Schlüssel von Stripe ein und rufen Sie mit diesem Befehl die Vorschau auf:
-launch-live-permanent-text = Tragen Sie Ihre Live-Schlüssel von Stripe ein. Diese Installation kann echte Verkäufe enthalten, daher lassen sich ihre Testbestellungen nicht löschen.
+launch-live-text = Dabei werden alle Bestellungen, Tickets und Auszahlungskonten gelöscht. Spielstätten, Säle, Veranstaltungen und Preislisten bleiben. Tun Sie das, bevor Sie Knoten hinzufügen. Stoppen Sie den Knoten, tragen Sie Ihre Live-Schlüssel von Stripe oder gateway = "none" ein und rufen Sie mit diesem Befehl die Vorschau auf:
+launch-live-permanent-text = Tragen Sie Ihre Live-Schlüssel von Stripe oder gateway = "none" ein. Diese Installation kann echte Verkäufe enthalten, daher lassen sich ihre Testbestellungen nicht löschen.

@@ -260,8 +260,8 @@ launch-legal = Add your company details and legal pages
 launch-legal-text = Buyers see them at checkout. Still missing:
 launch-mail = Set up e-mail
 launch-mail-text = Tickets, invitations, password resets and alerts about problems need an SMTP server. Fill in this section:
-launch-gateway = Connect Stripe
-launch-gateway-text = Start with your Stripe test keys. Fill in this section:
+launch-gateway = Choose how buyers pay online
+launch-gateway-text = For card payments, start with your Stripe test keys. For only bank transfers and the box office, set gateway = "none" when you go live. Both go in this section:
 launch-seller = Approve the first organizer
 launch-seller-text = Organizers apply on your site. To sell your own events, continue with the next step.
 launch-event = Publish an event
@@ -271,5 +271,5 @@ launch-purchase-text = Buy a ticket with a test card, check the e-mail, and scan
 launch-backup = Set up backups
 launch-backup-text = This node has made no backup yet. Turn on continuous backup, or schedule this command:
 launch-live = Go live
-launch-live-text = This deletes all orders, tickets and payout accounts, and keeps venues, halls, events and price lists. Do it before you add nodes. Stop the node, enter your live Stripe keys, and run this command for a preview:
-launch-live-permanent-text = Enter your live Stripe keys. This installation may have real sales, so its test orders cannot be deleted.
+launch-live-text = This deletes all orders, tickets and payout accounts, and keeps venues, halls, events and price lists. Do it before you add nodes. Stop the node, enter your live Stripe keys or gateway = "none", and run this command for a preview:
+launch-live-permanent-text = Enter your live Stripe keys or gateway = "none". This installation may have real sales, so its test orders cannot be deleted.

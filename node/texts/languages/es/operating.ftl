@@ -263,8 +263,8 @@ launch-legal = Añadir los datos de la empresa y los textos legales
 launch-legal-text = Los compradores los ven al pagar. Todavía falta:
 launch-mail = Configurar el correo electrónico
 launch-mail-text = Las entradas, las invitaciones, el cambio de contraseña y los avisos de problemas necesitan un servidor SMTP. Complete esta sección:
-launch-gateway = Conectar Stripe
-launch-gateway-text = Empiece con sus claves de prueba de Stripe. Complete esta sección:
+launch-gateway = Elegir cómo se paga en línea
+launch-gateway-text = Para pagos con tarjeta, empiece con sus claves de prueba de Stripe. Si le bastan las transferencias y la taquilla, ponga gateway = "none" al pasar a producción. Ambas opciones van en esta sección:
 launch-seller = Aprobar al primer organizador
 launch-seller-text = Los organizadores solicitan el alta en su sitio. Para vender sus propios eventos, continúe con el paso siguiente.
 launch-event = Publicar un evento
@@ -274,5 +274,5 @@ launch-purchase-text = Compre una entrada con una tarjeta de prueba, revise el c
 launch-backup = Configurar las copias de seguridad
 launch-backup-text = Este nodo aún no ha hecho ninguna copia. Active la copia continua o programe este comando:
 launch-live = Pasar a producción
-launch-live-text = Se eliminan todos los pedidos, entradas y cuentas de cobro, y se conservan los recintos, salas, eventos y listas de precios. Hágalo antes de añadir nodos. Detenga el nodo, introduzca sus claves reales de Stripe y ejecute este comando para ver una vista previa:
-launch-live-permanent-text = Introduzca sus claves reales de Stripe. Esta instalación puede tener ventas reales, por lo que sus pedidos de prueba no se pueden eliminar.
+launch-live-text = Se eliminan todos los pedidos, entradas y cuentas de cobro, y se conservan los recintos, salas, eventos y listas de precios. Hágalo antes de añadir nodos. Detenga el nodo, introduzca sus claves reales de Stripe o gateway = "none" y ejecute este comando para ver una vista previa:
+launch-live-permanent-text = Introduzca sus claves reales de Stripe o gateway = "none". Esta instalación puede tener ventas reales, por lo que sus pedidos de prueba no se pueden eliminar.

@@ -116,6 +116,61 @@ async fn sales_without_the_gateway_can_be_kept() {
 }
 
 #[tokio::test]
+async fn venue_goes_live_without_a_gateway_and_adds_stripe_later() {
+    let folder = create_temp_dir();
+    let (node, office) = (NewNode::new(folder.path(), "node"), NewNode::new(folder.path(), "office"));
+    let written = initialize(&node).await;
+    fs::write(node.config(), format!("{written}{}", stripe_settings("rk_test_a"))).unwrap();
+    let running = serve(&node.config(), &node.url).await;
+    let guest = Client::new(&node.url);
+    let organizer = guest.sign_in(ORGANIZER, PASSWORD).await;
+    let (free, paid) = (TestVenue::open_with_price(&organizer, 0).await, TestVenue::open(&organizer).await);
+    guest.post("/v1/bookings", &order_body(&free.hold(&guest, 2).await, "hosted")).await.expect_status(201);
+    let turn_off = ["cluster", "settings", "set", "cluster.payments.gateway=none"];
+    expect_failure(&node.run(&turn_off).await, "marquee go-live");
+    running.terminate().unwrap();
+
+    fs::write(node.config(), format!("{written}[cluster.payments]\ngateway = 'none'\n")).unwrap();
+    expect_failure(&node.run(&["serve"]).await, "marquee go-live");
+    expect_success(&node.run(&["go-live", "--delete-orders", "1"]).await);
+    let _running = serve(&node.config(), &node.url).await;
+    let guest = Client::new(&node.url);
+    guest.post("/v1/bookings", &order_body(&free.hold(&guest, 1).await, "hosted")).await.expect_status(201);
+    let order = order_body(&paid.hold(&guest, 1).await, "card_ok");
+    guest.post("/v1/bookings", &order).await.expect_problem(409, "no-payment-gateway");
+    let sandbox = ["cluster", "settings", "set", "--force", "cluster.payments.gateway=sandbox"];
+    expect_failure(&node.run(&sandbox).await, "this installation is live");
+
+    let token = poll_until("a join token", async || {
+        let output = node.run(&["cluster", "token", "--box-office", "--json"]).await;
+        serde_json::from_slice::<Value>(&output.stdout).ok()
+    })
+    .await;
+    let join = ["join", token["address"].as_str().unwrap(), "--token", token["token"].as_str().unwrap()];
+    expect_success(&office.set_up(&join).await);
+    let _office = serve(&office.config(), &office.url).await;
+    let (at_office, performance) =
+        (Client::new(&office.url), format!("/v1/performances/{}", paid.performance));
+    poll_until("the box office to inherit the setting", async || {
+        (at_office.get(&performance).await.body["online_payment_blocked"] == true).then_some(())
+    })
+    .await;
+
+    let live_file = node.root.join("live.toml");
+    fs::write(&live_file, stripe_settings("rk_live_a")).unwrap();
+    expect_success(
+        &node.run(&["cluster", "settings", "set", "--from-file", live_file.to_str().unwrap()]).await,
+    );
+    assert_eq!(free.count_seats(&guest, "booked").await, 1);
+    poll_until("an order that waits for Stripe", async || {
+        let response = guest.send(Method::POST, "/v1/bookings", &[("prefer", "wait=0")], Some(&order)).await;
+        response.body["id"].is_string().then_some(())
+    })
+    .await;
+    expect_failure(&node.run(&turn_off).await, "has Stripe payments");
+}
+
+#[tokio::test]
 async fn imported_orders_stay_while_test_sales_are_deleted() {
     let folder = create_temp_dir();
     let node = NewNode::new(folder.path(), "node");

@@ -30,6 +30,7 @@ use crate::catalog::reviews::{self, ReviewFormView};
 use crate::catalog::sale_state::event_sale_notice;
 use crate::catalog::venue::VenueSummary;
 use crate::selling::packages::overview::PackageCard;
+use crate::selling::payment_options::payment_notice;
 use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
 /// Maximum number of performances in the structured data for search engines.
@@ -48,7 +49,7 @@ pub(crate) struct EventPage {
     poster: ImageView,
     backdrop: ImageView,
     gallery: Vec<ImageView>,
-    is_payment_blocked: bool,
+    payment_notice: Option<String>,
     /// Replaces the main button if nothing is on sale.
     sale_notice: Option<String>,
     /// Age rating, running time and genres, shown below the title.
@@ -204,7 +205,7 @@ pub(crate) async fn build_event_page(
         poster,
         backdrop,
         gallery: ImageView::gallery(&event.showcase.pictures),
-        is_payment_blocked: ids.iter().any(|id| page_context.app.selling.is_payment_blocked(*id)),
+        payment_notice: payment_notice(page_context, &ids),
         sale_notice: event_sale_notice(&page_context.app, texts, id, now_ms),
         brief: details::key_facts(texts, &event.facts),
         trailer: event.facts.trailer.clone(),

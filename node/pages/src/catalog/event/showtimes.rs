@@ -282,7 +282,7 @@ impl ShowtimeButton {
             SaleState::NotYet => "soon",
             // A sold-out performance keeps its link, because its page has the waitlist form.
             SaleState::SoldOut => "full",
-            SaleState::Stopped => "stopped",
+            SaleState::Stopped | SaleState::BoxOffice => "stopped",
             SaleState::Ended | SaleState::Cancelled => "over",
         };
         let note = sale
@@ -300,7 +300,8 @@ impl ShowtimeButton {
         let hall = catalog.hall(performance.hall).filter(|_hall| has_halls);
         let is_sold = matches!(state, "open" | "few");
         let current = catalog.with_open_tiers(performance);
-        let from = format_lowest_price(texts, &current, now_ms).filter(|_price| is_sold || state == "soon");
+        let from = format_lowest_price(texts, &current, now_ms)
+            .filter(|_price| is_sold || matches!(sale, SaleState::NotYet | SaleState::BoxOffice));
         Self {
             href: (state != "over").then(|| format!("/performances/{}", performance.id)),
             when,

@@ -25,10 +25,17 @@ pub(crate) fn event_json_ld(
     let items = described.clone().map(|performance| (event, performance));
     let mut document = build_graph(&catalog, items, full, now_ms, front, DetailLevel::Briefly);
     for (index, performance) in described.enumerate() {
-        if SaleState::of(app, performance, false, now_ms) == SaleState::Stopped
-            && let Some(availability) = document.pointer_mut(&format!("/@graph/{index}/offers/availability"))
-        {
-            *availability = "https://schema.org/OutOfStock".into();
+        let url = match SaleState::of(app, performance, full.contains(&performance.id), now_ms) {
+            SaleState::Stopped => "https://schema.org/OutOfStock",
+            SaleState::BoxOffice => "https://schema.org/InStoreOnly",
+            SaleState::OnSale
+            | SaleState::NotYet
+            | SaleState::SoldOut
+            | SaleState::Ended
+            | SaleState::Cancelled => continue,
+        };
+        if let Some(availability) = document.pointer_mut(&format!("/@graph/{index}/offers/availability")) {
+            *availability = url.into();
         }
     }
     // Escape `<` so that the content cannot close the script element.

@@ -40,7 +40,7 @@ struct AccountingPage {
     /// The query string that repeats the selection.
     selection: String,
     is_period: bool,
-    is_compared: bool,
+    can_compare: bool,
     comparison_job: Option<JobView>,
     warnings: Vec<String>,
     sections: Vec<ReportSection>,
@@ -179,7 +179,7 @@ pub(in crate::organizer) async fn show_accounting(
         to: to.to_string(),
         selection,
         is_period: last_entry.is_some(),
-        is_compared,
+        can_compare: !is_compared && app.replica.context().has_gateway(),
         comparison_job: settlement.comparison_job.as_ref().map(|job| JobView::new(localizer, job, &zone)),
         warnings,
         sections: sections.collect(),

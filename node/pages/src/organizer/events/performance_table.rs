@@ -89,7 +89,10 @@ impl StatusFilter {
         let takes_place = performance.status == PerformanceStatus::Scheduled;
         match self {
             Self::Coming | Self::All => true,
-            Self::OnSale => SaleState::of(app, performance, false, now_ms) == SaleState::OnSale,
+            Self::OnSale => matches!(
+                SaleState::of(app, performance, false, now_ms),
+                SaleState::OnSale | SaleState::BoxOffice
+            ),
             Self::Cancelled => !takes_place,
             Self::Over => schedule.starts_at_ms < now_ms,
         }

@@ -26,6 +26,7 @@ struct ReviewPage {
     review: ExchangeReview,
     /// The URL at which the buyer pays. `None` if nothing is due.
     payment_link: Option<String>,
+    has_gateway: bool,
     until: FormattedTime,
     request: String,
 }
@@ -65,6 +66,7 @@ pub(in crate::organizer) async fn show_exchange(
         review: ExchangeReview::new(&organizer.page_context, &hold, true)?
             .ok_or_else(Problem::hold_expired)?,
         payment_link: (hold.amount_due() > 0).then(|| organizer.page_context.absolute_url(&path)),
+        has_gateway: organizer.page_context.app.replica.context().has_gateway(),
         until: organizer.localizer.format_time(hold.expires_at_ms, &details.zone),
         request: random_token(),
     };

@@ -132,11 +132,13 @@ fn build_steps(organizer: &OrganizerContext, record: &Organization) -> Vec<Setup
         .and_then(|id| link(format!("/organizer/programme?events={id}"), "setup-publish"));
     let needs_payouts = organizer.page_context.app.selling.needs_connected_account(record.id);
     let payouts_text = if needs_payouts { "decision-text-not-connected" } else { "setup-payouts-text" };
-    steps.extend([
-        SetupStep {
+    if organizer.page_context.app.replica.context().has_gateway() {
+        steps.push(SetupStep {
             is_optional: !needs_payouts,
             ..step("payouts", ["setup-payouts", payouts_text], has_payouts, payouts)
-        },
+        });
+    }
+    steps.extend([
         step("venue", ["org-step-venue", "org-step-venue-words"], venue.is_some() || has_hall, new_venue),
         SetupStep {
             is_optional: true,

@@ -37,6 +37,7 @@ struct PayoutsPage {
     owed: Option<AmountOwed>,
     /// Whether paid online sales wait for a connected account.
     is_required: bool,
+    has_gateway: bool,
     /// The explanation for a restricted account.
     restriction: String,
     creator: String,
@@ -115,7 +116,9 @@ async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled:
         account.is_some() && record.permits(context.organizer.grant.account, Permission::ManageTeam, None);
     let fee = fee_for(&context.record, &page_context.app.settings().cluster.organizations);
     let percent = localizer.texts().percentage(u16::try_from(fee.basis_points).unwrap_or(u16::MAX));
+    let has_gateway = page_context.app.replica.context().has_gateway();
     let button = match status {
+        _ if !has_gateway => None,
         PayoutStatus::NotConnected => Some(localizer.t("payouts-connect")),
         PayoutStatus::Onboarding => Some(localizer.t("payouts-resume")),
         PayoutStatus::Ready | PayoutStatus::Restricted => None,
@@ -129,6 +132,7 @@ async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled:
             None => localizer.t("payouts-restricted-words"),
         },
         is_required: page_context.app.selling.needs_connected_account(context.record.id),
+        has_gateway,
         frame: page_context.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("payouts-title"),
@@ -153,7 +157,7 @@ async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled:
                 filled,
             )
         }),
-        payout_import,
+        payout_import: payout_import.filter(|_import| has_gateway),
         owed,
         connect_label: button,
         onboarding_url: None,

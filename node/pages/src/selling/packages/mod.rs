@@ -15,6 +15,7 @@ use marquee_services::office::read_ledger;
 use marquee_services::selling::{PerformanceDetails, packages};
 use marquee_texts::Texts;
 
+use super::payment_options::package_options;
 use super::performance_text::describe_performance;
 use crate::web::visit::PageContext;
 
@@ -135,6 +136,9 @@ pub(crate) fn sale_notice(page_context: &PageContext, offer: &PackageOffer) -> O
             return Some(texts.with("on-sale-from", "when", opening.text));
         }
         Some(_first) if offer.package.is_preparing() => "problem-not-on-sale-yet",
+        Some(_first) if package_options(page_context, offer).is_some_and(|options| !options.can_pay()) => {
+            "box-office-only"
+        }
         Some(_first) => return None,
     };
     Some(texts.t(key).into_owned())

@@ -17,6 +17,7 @@ use marquee_texts::Texts;
 use super::seats::query_values;
 use super::{ShopPackage, describe_kind, describe_saving, highest_order_fees, min_events, sale_notice};
 use crate::catalog::images::ImageView;
+use crate::selling::payment_options::{describe_options, package_options};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout};
 
@@ -46,6 +47,7 @@ struct PackagePage {
     events: Vec<EventDates>,
     prices: Vec<PriceRow>,
     price_note: String,
+    payment_notice: Option<String>,
 }
 
 struct EventDates {
@@ -136,6 +138,8 @@ pub(super) fn render(
         card: PackageCard::new(page_context, package),
         description: definition.description.clone(),
         problem,
+        payment_notice: package_options(page_context, offer)
+            .map(|options| describe_options(texts, options.has_bank_transfer, options.has_cards)),
         is_series: offer.package.is_series(),
         events: group_by_event(page_context, package, &query_values(uri, "date"))?,
         prices: offer.prices.iter().map(|price| price_row(texts, package, price)).collect(),

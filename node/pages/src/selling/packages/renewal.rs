@@ -13,6 +13,7 @@ use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
 use marquee_ledger::{Hold, HoldId, PackageId, RenewalId, RequestKey};
 use marquee_services::office::read_ledger;
+use marquee_services::selling::PaymentOptions;
 use marquee_services::selling::packages::{self, PackageHoldInput};
 use marquee_state::keys::random_bytes;
 use marquee_texts::Texts;
@@ -21,6 +22,7 @@ use serde::Deserialize;
 use super::ShopPackage;
 use crate::selling::basket::checkout_path;
 use crate::selling::exchange::{FormPairs, find_field};
+use crate::selling::payment_options::{describe_options, package_options};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -38,6 +40,8 @@ struct RenewalPage {
     status: &'static str,
     deadline: String,
     has_conflicts: bool,
+    payment_notice: Option<String>,
+    can_pay: bool,
     seats: Vec<KeptSeat>,
     program: Vec<String>,
 }
@@ -107,6 +111,7 @@ pub(crate) async fn show_renewal(
         && !headers.contains_key("sec-purpose");
     if query.pay.is_some()
         && is_navigation
+        && page_context.app.replica.context().has_gateway()
         && offer.is_open(&page_context.app)
         && !offer.renewal.has_conflicts()
         && offer.has_same_types(&page_context)?
@@ -232,6 +237,7 @@ impl RenewalOffer {
         problem: Option<&Problem>,
     ) -> Result<RenewalPage, Problem> {
         let texts = page_context.texts();
+        let options = package_options(page_context, &self.package.offer);
         Ok(RenewalPage {
             frame: page_context.performance_layout(&self.package.dates[0]),
             name: self.package.name(),
@@ -246,6 +252,9 @@ impl RenewalOffer {
             },
             deadline: self.deadline(texts),
             has_conflicts: self.renewal.has_conflicts(),
+            payment_notice: options
+                .map(|options| describe_options(texts, options.has_bank_transfer, options.has_cards)),
+            can_pay: options.is_none_or(PaymentOptions::can_pay),
             seats: self.seats(&page_context.app, texts)?,
             program: self.package.program(texts),
         })

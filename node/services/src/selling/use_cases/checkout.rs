@@ -191,7 +191,7 @@ pub async fn buy(
     let permit = context.selling().admit_order_payment(context.buyer_network(), key, &mut placement).await?;
     let order = quotas.enforce(key, Box::pin(buy_within_quotas(context, key, performance, placement))).await;
     context.selling().finish_payment(permit, order.as_ref().copied())?;
-    order
+    order.map_err(|problem| context.selling().explain_missing_gateway(problem))
 }
 
 /// Cards pay only for holds, so this takes two commands. A rejected order releases the hold.

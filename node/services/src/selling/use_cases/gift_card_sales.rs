@@ -8,12 +8,12 @@ use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Outcome,
 use super::validate_line;
 use crate::catalog::card_products::find_product;
 use crate::organizations::suspension::refuse_unless_retry;
-use crate::{Problem, RequestContext};
+use crate::{Problem, RequestContext, kinds};
 
 /// Holds cards of one product and value. Line breaks in the message become spaces.
 ///
 /// # Errors
-/// If the product is unknown or not on sale, or the amount, quantity or message is invalid.
+/// If there is no gateway, the product is unknown or not on sale, or the amount, quantity or message is invalid.
 #[compile_once]
 pub async fn hold_cards(
     context: &RequestContext,
@@ -21,6 +21,9 @@ pub async fn hold_cards(
     request: CardHoldRequest,
 ) -> Result<PlacedHold, Problem> {
     let request = validate(context, request)?;
+    if !context.replica().context().has_gateway() {
+        return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY));
+    }
     if context.selling().is_online_sale_stopped(request.product) {
         refuse_unless_retry(context.replica(), key, request.product.partition()).await?;
     }

@@ -58,7 +58,7 @@ impl<'a> HeldCheckout<'a> {
         };
         let placed = self.submit_within_quotas(basket, free.holds).await;
         selling.finish_payment(permit, placed.as_ref().map(|placed| placed.first_order))?;
-        placed
+        placed.map_err(|problem| selling.explain_missing_gateway(problem))
     }
 
     /// Also ties the order to the total that is read here, so that a concurrent change cannot make it free.
