@@ -114,7 +114,12 @@ def create_performance(
 
 
 def create_performances(
-    port: int, seats: int, count: int, opens_in_s: float | None = None, venue_name: str = "Benchmark Arena"
+    port: int,
+    seats: int,
+    count: int,
+    opens_in_s: float | None = None,
+    venue_name: str = "Benchmark Arena",
+    **event_fields: object,
 ) -> list[Performance]:
     """Puts a new hall on sale as the demo's organizer. `seats` is rounded up to whole rows."""
     organizer = Client(port, sign_in(port, ORGANIZER_EMAIL))
@@ -125,7 +130,7 @@ def create_performances(
     location = {"city": "Denver", "country": "US", "zip": "80204", "time_zone": "America/Denver"}
     venue = create("/v1/venues", name=venue_name, kind="arena", **location)
     hall = create(f"/v1/venues/{venue}/halls", name="Bowl", seat_map=seat_map(-(-seats // SEATS_PER_ROW)))
-    event = create("/v1/events", kind="concert", title="Benchmark Night")
+    event = create("/v1/events", **{"kind": "concert", "title": "Benchmark Night", **event_fields})
     sale = {"currency": "USD", "ticket_limit": 0, "prices": [{"category": "all", "amount": 6000}]}
     if opens_in_s is not None:
         sale["on_sale_from"] = f"{datetime.now(UTC) + timedelta(seconds=opens_in_s):%Y-%m-%dT%H:%M:%SZ}"

@@ -44,6 +44,8 @@ class Row:
     below: float = math.inf
     # Whether the target applies to the ratio to the baseline instead of the value.
     is_relative: bool = False
+    # Whether the target applies to every turn instead of their median.
+    lists_turns: bool = False
 
     def target(self) -> str:
         bounds = [("≥", self.at_least), ("≤", self.at_most), ("<", self.below)]
@@ -53,9 +55,9 @@ class Row:
     def cell(self, samples: list[float], decimals: int, has_target: bool) -> str:
         if not samples:
             return "–"
-        median = statistics.median(samples)
-        text = f"{median:,.{decimals}f}"
-        is_met = self.at_least <= median <= self.at_most and median < self.below
+        values = samples if self.lists_turns else [statistics.median(samples)]
+        text = "; ".join(f"{value:,.{decimals}f}" for value in values)
+        is_met = all(self.at_least <= value <= self.at_most and value < self.below for value in values)
         return f"**{text}**" if has_target and not is_met else text
 
 

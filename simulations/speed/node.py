@@ -6,6 +6,7 @@ import re
 import ssl
 import subprocess
 import sys
+import time
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -79,6 +80,7 @@ class Node:
         is_secure: bool = False,
         cores: tuple[int, int] | None = None,
         launcher: Sequence[str] = (),
+        more_settings: dict[str, object] | None = None,
     ) -> None:
         """Starts the processes. With `cores`, the node runs on the first core and the gateway on the second.
 
@@ -113,6 +115,7 @@ class Node:
             "logging.filter": "warn",
             "cluster.payments.gateway": "sandbox",
             "cluster.payments.url": f"http://127.0.0.1:{self._relay.port if self._relay else gateway_port}",
+            **(more_settings or {}),
         }
         if is_secure:
             settings |= {"http.tls.cert": "cert.pem", "http.tls.key": "key.pem"}
@@ -133,6 +136,10 @@ class Node:
 
     def cpu_seconds(self) -> float:
         return cpu_seconds(self.process.pid)
+
+    def exact_cpu_seconds(self) -> float:
+        """Reads the clock that `clock_getcpuclockid` returns. `/proc` counts only hundredths of a second."""
+        return time.clock_gettime((~self.process.pid << 3) | 2)
 
     def metric(self, name: str) -> float:
         return self._monitor.metric(name)

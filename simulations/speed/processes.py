@@ -72,6 +72,19 @@ def workspace() -> Iterator[Workspace]:
             raise
 
 
+@contextlib.contextmanager
+def one_shared_core() -> Iterator[None]:
+    """Runs this process and its new children in turns on one core, so that wake-ups cost the same in every run."""
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {max(cores)})
+    os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
+    try:
+        yield
+    finally:
+        os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
+        os.sched_setaffinity(0, cores)
+
+
 def kill_process_group(process: Process) -> None:
     # The id of a process that has been waited for may already belong to another one.
     if process.returncode is None:

@@ -16,6 +16,8 @@ from references import POSTGRES_CPU, measure_postgres
 
 HALL_SEATS_MAX = 50_000
 OVERLOAD_FACTOR = 3
+OVERLOAD_SECONDS = 5
+LONG_OVERLOAD_SECONDS = 20
 OVERLOAD_CONNECTIONS = 4_096
 # The errors with which a node may turn away a new hold: 503 and 429.
 TURNED_AWAY = {"overloaded", "waiting-room"}
@@ -154,23 +156,38 @@ def measure_mail(run: Run) -> Figures:
 
 
 def measure_overload(run: Run) -> Figures:
+    capacity, usual = overload_node(run, OVERLOAD_SECONDS)
+    long_capacity, long = overload_node(run, LONG_OVERLOAD_SECONDS)
+    kept = usual["per_second"] / capacity
+    served = served_share(usual)
+    label = f"Offered {OVERLOAD_FACTOR} × capacity"
+    long_label = f"{label} for {LONG_OVERLOAD_SECONDS // OVERLOAD_SECONDS} times as long"
+    return {
+        Row("Capacity on one core, purchases per second"): capacity,
+        Row(f"{label}: purchase rate kept, %", at_least=60, lists_turns=True): kept * 100,
+        Row(f"{label}: buyers turned away before a hold, %", at_least=55, lists_turns=True): (1 - served) * 100,
+        # Below the factor, arrivals queued for a connection: the node did not shed, or the generator was too slow.
+        Row(f"{label}: buyers answered per second ÷ capacity", 2): kept / served,
+        # `Sale.finish` fails unless every buyer who got a hold also got a ticket, so all of them count.
+        Row(f"{label}: p99 from arrival to ticket, ms"): usual["p99_ms"],
+        Row(f"{long_label}: purchase rate kept, %"): long["per_second"] / long_capacity * 100,
+        Row(f"{long_label}: buyers turned away before a hold, %"): (1 - served_share(long)) * 100,
+        Row(f"{long_label}: p99 ÷ the usual one", 2, at_most=1.3): long["p99_ms"] / usual["p99_ms"],
+    }
+
+
+def overload_node(run: Run, seconds: int) -> tuple[float, Any]:
+    """Returns the capacity of a new node, and the report of its overload."""
     cores = sorted(os.sched_getaffinity(0))
     if len(cores) < 2:
         raise Unavailable("it needs one core for the node and one for the load")
     with workspace() as space:
-        node = Node(space, run, cores=(cores[0], cores[-1]))
+        # `onsale` names an IP address for each buyer, as a proxy would.
+        node = Node(space, run, cores=(cores[0], cores[-1]), more_settings={"http.trusted_proxies": ["127.0.0.1/32"]})
         capacity = Sale(space, run, node, run.scaled(10_000)).finish()["per_second"]
         rate = capacity * OVERLOAD_FACTOR
-        buyers = run.scaled(round(rate * 5))
-        report = Sale(space, run, node, buyers, rate).finish()
-    kept = report["per_second"] / capacity
-    served = report["succeeded"] / buyers
-    label = f"Offered {OVERLOAD_FACTOR} × capacity"
-    return {
-        Row("Capacity on one core, purchases per second"): capacity,
-        Row(f"{label}: purchase rate kept, %", at_least=70): kept * 100,
-        # Below the factor, arrivals queued for a connection: the node did not shed, or the generator was too slow.
-        Row(f"{label}: buyers answered per second ÷ capacity", 2): kept / served,
-        Row(f"{label}: buyers turned away before a hold, %"): (1 - served) * 100,
-        Row(f"{label}: p99 from arrival to ticket, ms"): report["p99_ms"],
-    }
+        return capacity, Sale(space, run, node, run.scaled(round(rate * seconds)), rate).finish()
+
+
+def served_share(report: Any) -> float:
+    return float(report["succeeded"] / (report["succeeded"] + sum(report["refusals"].values())))

@@ -26,6 +26,7 @@ import scaling
 import seats
 import specification
 import spread
+import storefront
 from figures import BenchmarkError, Figures, Run, Table, Unavailable
 
 BENCHMARKS: dict[str, Callable[[Run], Figures]] = {
@@ -40,6 +41,8 @@ BENCHMARKS: dict[str, Callable[[Run], Figures]] = {
     "calls": purchases.count_commands_and_calls,
     "pages": pages.measure_pages,
     "specification": specification.measure_specification,
+    "mix": specification.measure_cost,
+    "storefront": storefront.measure_storefront,
     "streams": seats.measure_streams,
     "stadium": seats.measure_stadium,
     "mail": purchases.measure_mail,
