@@ -76,6 +76,7 @@ scripts! {
         [" 1 sales, 1 at branches"],
     double_sales_after_a_promotion_are_listed_as_conflicts: "promotion" => [" 1 double sales, 1 conflicts"],
     office_members_keep_their_creators_through_a_move: "member-creators",
+    a_canceled_move_leaves_the_venue_at_its_box_office: "pending-cancellation",
     buyers_reach_every_commerce_outcome: "commerce" => crate::commerce::OUTCOMES,
     repeated_imports_create_nothing_twice: "imports" => ["refunded imports", "undone imports"],
     purchases_keep_their_money_through_the_upgrade_to_transactions: "conversion" =>

@@ -5,6 +5,9 @@ use marquee_ledger::office::allotment::AllotmentCommand;
 use marquee_ledger::office::member::{ClerkPermissions, MemberCommand, OfficeRole};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{AllotmentId, OfficeId, TillId};
+use marquee_node::cluster::migration::pending_cancellations;
+use marquee_node::directory::Placement;
+use marquee_node::replica::Replica;
 use marquee_replication::GroupId;
 use marquee_services::office::read_ledger;
 
@@ -13,6 +16,7 @@ use super::staff::{Staff, best_seats};
 use super::{BOX_OFFICE, PartitionSide, REGIONAL_NODES, ScenarioRun, VenueWithBranch};
 use crate::cluster::admin::OperatorAction;
 use crate::cluster::convergence;
+use crate::cluster::frontend::RequestError;
 use crate::cluster::waits::STEP_TIMEOUT_MS;
 use crate::cluster::world::World;
 
@@ -100,7 +104,52 @@ pub(in crate::cluster) fn enroll_during_move(world: &mut World) -> Option<()> {
     Some(())
 }
 
+/// A move away from a disconnected box office is canceled, and races with its cancellation when the box office is back.
+/// A second cancellation comes after the handover. Both times, the venue must end up at the box office.
+pub(in crate::cluster) fn cancel_move_from_offline_office(world: &mut World) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, 0)?;
+    let (house, target) = (run.houses[0], GroupId(1));
+    let venue = house.venue();
+    let placement = |world: &World| world.directory_view()?.placements().get(&venue).copied();
+    run.wait_until("all groups reach the latest feature level", convergence::is_at_latest_level)?;
+    for is_late in [false, true] {
+        let before = placement(run.world)?;
+        if !is_late {
+            run.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
+        }
+        run.world.spawn_operator_action(OperatorAction::Move { venue, to: target });
+        run.wait_until("the move has advanced", |world| {
+            placement(world)
+                .is_some_and(|now| if is_late { now.group == target } else { now.moving_to.is_some() })
+        })?;
+        run.request_cancellation(before)?;
+        run.sell(house, house.tills()[0], best_seats(1))?;
+        run.world.network.heal();
+        run.wait_until("the venue is at the box office again", |world| {
+            placement(world).is_some_and(|now| {
+                now.epoch > before.epoch && now.group == before.group && now.moving_to.is_none()
+            })
+        })?;
+    }
+    run.finish();
+    Some(())
+}
+
 impl ScenarioRun<'_> {
+    fn request_cancellation(&mut self, placement: Placement) -> Option<()> {
+        let request = move |replica: Replica| async move {
+            pending_cancellations::request(&replica, placement)
+                .await
+                .map_err(|_failure| RequestError::NotDone)
+        };
+        let mut client = self.world.new_admin_client().visitor;
+        self.world.wait_for(async move {
+            client.call_with_retries("canceling a move".to_owned(), request).await?;
+            client.public.stage.mark_idle(&client.name);
+            Some(())
+        })
+    }
+
     /// Enrolls a clerk and returns its member number.
     fn enroll(&mut self, office: OfficeId, name: &str) -> Option<u64> {
         let command = OfficeCommand::Member(MemberCommand::Enrol {

@@ -85,6 +85,7 @@ impl Script {
         "unanswered-recall": office::scripts::recall_during_partition => [],
         "promotion": office::scripts::sell_on_both_sides_of_promotion => [],
         "member-creators": office::scripts::enroll_during_move => [],
+        "pending-cancellation": office::scripts::cancel_move_from_offline_office => [],
         "commerce": commerce::reach_every_outcome => [],
         "imports": commerce::import_orders => [],
         "conversion": commerce::convert_purchases => [],
