@@ -118,7 +118,7 @@ finding-clock-behind = Die Uhr von { $name } ({ $id }) geht den anderen { $minut
     [one] { $minutes } Minute
    *[other] { $minutes } Minuten
 } nach, deren Zeit zählt: Stellen Sie sie.
-finding-sales-paused = Der Onlineverkauf der Spielstätten in { $group } ist angehalten, weil Verkäufe verloren sein können. Ist eine Kasse offline, verbinden Sie sie zuerst wieder oder beenden Sie dort den Verkauf. Führen Sie `marquee payments reconcile` aus, erfassen Sie verlorene Kassenverkäufe erneut, klären Sie verlorene Zahlungen mit `marquee payments reconcile --rebook --refund` und führen Sie dann `marquee cluster reopen-sales` aus.
+finding-sales-paused = Der Onlineverkauf der Spielstätten in { $group } ist angehalten, weil Verkäufe verloren sein können. Führen Sie `marquee payments reconcile --plan` aus und folgen Sie den ausgegebenen Schritten. Erfassen Sie vorher keinen Verkauf erneut.
 finding-time-ahead = Die Log-Zeit von { $group } geht der Systemuhr { $minutes ->
     [one] { $minutes } Minute
    *[other] { $minutes } Minuten

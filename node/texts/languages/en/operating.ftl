@@ -115,7 +115,7 @@ finding-clock-behind = The clock of { $name } ({ $id }) is { $minutes ->
     [one] { $minutes } minute
    *[other] { $minutes } minutes
 } behind the other nodes, whose time is used instead. Correct its system time.
-finding-sales-paused = Online sales of venues in { $group } are paused, because sales may have been lost. If a box office is offline, reconnect it or stop its tills first. Run `marquee payments reconcile`, enter lost till sales again, resolve lost payments with `marquee payments reconcile --rebook --refund`, and then run `marquee cluster reopen-sales`.
+finding-sales-paused = Online sales of venues in { $group } are paused, because sales may have been lost. Run `marquee payments reconcile --plan`, and follow the steps that it prints. Do not enter any sale again before that.
 finding-time-ahead = The log time of { $group } is { $minutes ->
     [one] { $minutes } minute
    *[other] { $minutes } minutes

@@ -118,7 +118,7 @@ finding-clock-behind = El reloj de { $name } ({ $id }) va { $minutes ->
     [one] { $minutes } minuto
    *[other] { $minutes } minutos
 } por detrás de los demás, cuya hora cuenta: póngalo en hora.
-finding-sales-paused = La venta en línea de los recintos de { $group } está en pausa porque pueden haberse perdido ventas. Si una taquilla está sin conexión, primero reconéctela o detenga sus ventas. Ejecute `marquee payments reconcile`, vuelva a registrar las ventas de taquilla perdidas, resuelva los pagos perdidos con `marquee payments reconcile --rebook --refund` y después ejecute `marquee cluster reopen-sales`.
+finding-sales-paused = La venta en línea de los recintos de { $group } está en pausa porque pueden haberse perdido ventas. Ejecute `marquee payments reconcile --plan` y siga los pasos que muestra. No vuelva a registrar ninguna venta antes.
 finding-time-ahead = La hora del registro de { $group } va { $minutes ->
     [one] { $minutes } minuto
    *[other] { $minutes } minutos
