@@ -199,3 +199,7 @@ pub const SUBSCRIBER_MOVES: Level = Level(21);
 
 /// From this feature level on, a till's return records the earlier refunds that it pays out.
 pub const OWED_PAYOUTS: Level = Level(21);
+
+/// From this feature level on, merging a box office and adopting from a backup check seats alike, and a subscriber's kept
+/// seats count as free for their own order. Tills accept cards while online sales are paused.
+pub const SHARED_RECOVERY: Level = Level(21);

@@ -12,6 +12,7 @@ use crate::contact::InvalidContact;
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{CardId, OrderId};
+use crate::levels;
 use crate::office::OfficeRefusal;
 use crate::office::allotment::CounterSale;
 use crate::office::member::ClerkPermission;
@@ -108,7 +109,7 @@ impl LedgerEntry<'_> {
         }
         share_order_fee(Some(&*self.tables.offices), kind, &mut fees, self.steps)?;
         drafts.sort_by_key(|draft| draft.pricing.total() == 0);
-        if !sale.cards.is_empty() {
+        if !sale.cards.is_empty() && self.level < levels::SHARED_RECOVERY {
             self.check_sales_open(drafts[0].performance.partition())?;
         }
         let rules = SplitRules { currency: drafts[0].terms.currency, minimum_charge: 0, is_online: false };

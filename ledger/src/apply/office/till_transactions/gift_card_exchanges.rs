@@ -6,6 +6,7 @@ use crate::apply::office::tills::Clerk;
 use crate::apply::{ExtendedCommandResult, LedgerEntry};
 use crate::cards::{CardCredential, CardRefusal, SaleItem, SplitRules};
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
+use crate::levels;
 use crate::office::till::{Return, Sale, TillTransaction};
 use crate::office::till_basket::{BasketAmounts, ReceiptExtension};
 
@@ -26,7 +27,9 @@ impl LedgerEntry<'_> {
             expected: request.expected,
         };
         let mut checked = self.check_till_exchange(request.till, &at.session, &trade, &clerk)?;
-        self.check_sales_open(sale.performance.partition())?;
+        if self.level < levels::SHARED_RECOVERY {
+            self.check_sales_open(sale.performance.partition())?;
+        }
         let selling = &mut checked.selling;
         let item = SaleItem {
             performance: sale.performance,
