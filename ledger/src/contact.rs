@@ -143,6 +143,19 @@ impl ContactDetails {
         }
     }
 
+    /// Returns the details with the newer entries of `other`, or `None` if that has none.
+    pub(crate) fn updated_by(&self, other: &Self) -> Option<Self> {
+        let mut updated = other.clone();
+        updated.merge(self);
+        (updated != *self).then_some(updated)
+    }
+
+    /// Returns the time of the latest entry in Unix milliseconds, or `None` if there is none.
+    pub(crate) fn last_entered_ms(&self) -> Option<u64> {
+        let times = [&self.phone, &self.address, &self.note].map(|field| field.entered_at_ms);
+        times.into_iter().max().filter(|at_ms| *at_ms > 0)
+    }
+
     /// Replaces the fields that `input` has.
     pub(crate) fn enter(&mut self, input: &ContactInput, at_ms: u64) {
         for (field, text) in self.fields_mut().into_iter().zip([&input.phone, &input.address, &input.note]) {

@@ -529,6 +529,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 21)]
     Contact(InvalidContact),
+    /// The orders that [`MergeStep::CheckOrders`] found unadoptable, usually because their seats are taken.
+    #[error("some orders of the purchase cannot be adopted")]
+    #[stored(since = 21)]
+    OrdersClash(Vec<OrderId>),
 }
 
 marquee_schema::extends!(ExtendedOutcome: Outcome, ExtendedRefusal: Refusal);

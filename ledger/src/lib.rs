@@ -132,6 +132,7 @@ pub mod staff_transfer;
 pub mod stock;
 mod tables;
 pub mod terms;
+pub mod unmerged;
 mod visitor;
 pub mod waiting_room;
 pub mod waitlist;

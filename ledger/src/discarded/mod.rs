@@ -2,7 +2,7 @@
 //!
 //! The restore compares its ledger with the archive's final one, and stores the final version of each purchase and
 //! each cancellation of a performance that it lacks. The record stays with its venue until an operator adopts or dismisses
-//! it. Its [differences](Difference) are computed from the current state, so a rebooking from the gateway explains them.
+//! it. Changed [cards and renewals](crate::unmerged) are only listed. A record's [differences](Difference) are computed from the current state, so a rebooking from the gateway explains them.
 
 mod comparison;
 mod queries;
@@ -15,12 +15,13 @@ use crate::change::{OrderNotice, TicketNotice};
 use crate::commerce::Purchase;
 use crate::erasure::DeferredErasure;
 use crate::hold::Hold;
-use crate::ids::{AccountId, OrderId, PerformanceId, TicketId};
+use crate::ids::{AccountId, CardId, OrderId, PackageId, PerformanceId, TicketId};
 use crate::money::Money;
 use crate::office::door::TicketAttendance;
 use crate::office::till::DoorNote;
 use crate::order::{Buyer, Order};
 use crate::order_rows::OrderRows;
+use crate::unmerged::{RecordDifference, UnmergedRecord};
 
 /// Maximum number of other changes that [`DiscardedCommand::AdoptWith`] considers.
 pub const PARTNERS_MAX: usize = 200;
@@ -35,11 +36,11 @@ pub const DISMISSAL_NOTICE: OrderNotice =
 #[stored(since = 15, fields = 2)]
 pub struct ChangeId {
     pub(crate) venue: u32,
-    /// The id of the purchase's first order, or of the performance.
+    /// The id of the purchase's first order, the performance, the card or the package.
     pub(crate) item: u128,
 }
 
-/// The final state of a purchase or a performance in a discarded history.
+/// The final state of a purchase, a performance or an unmerged record in a discarded history.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
 pub struct DiscardedChange {
@@ -49,6 +50,9 @@ pub struct DiscardedChange {
     pub(crate) purchase: Option<Purchase>,
     /// The reason for which the performance was canceled. `None` for a purchase.
     pub(crate) cancellation: Option<String>,
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) record: Option<UnmergedRecord>,
 }
 
 /// The final version of an order, with the records that belong to it.
@@ -86,6 +90,9 @@ pub enum DiscardedCommand {
     /// other. They are explained afterward.
     #[stored(since = 15, fields = 2)]
     AdoptWith(ChangeId, Vec<ChangeId>),
+    /// Like [`Adopt`](Self::Adopt), but cancels and refunds each booked order whose seats are taken, unless it is an exchange.
+    #[stored(since = 21)]
+    AdoptAvailable(ChangeId),
 }
 
 /// The reason why a change cannot be adopted.
@@ -128,6 +135,15 @@ pub enum Difference {
     /// The archive's later log is unreadable or ends early, so the venue's changes are unknown.
     #[stored(since = 15)]
     UnreadableLog,
+    /// Staff corrected the buyer's contact details.
+    #[stored(since = 21)]
+    Contact,
+    /// A card has another code, balance, block or expiry. This cannot be adopted.
+    #[stored(since = 21)]
+    Card,
+    /// Staff corrected the contact details of imported subscribers. This cannot be adopted.
+    #[stored(since = 21)]
+    SubscriberContact,
 }
 
 /// A discarded change, compared with the current state.
@@ -157,6 +173,14 @@ pub struct ChangeSummary {
     pub recipients: Vec<(OrderId, Buyer)>,
     /// The log index of the last change in the discarded history.
     pub last_index: u64,
+    /// The card or the renewals, if the change is about those.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub record: Option<UnmergedRecord>,
+    /// The comparison of `record` with the current state, unless that explains it.
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub record_difference: Option<RecordDifference>,
 }
 
 impl ChangeId {
@@ -179,12 +203,43 @@ impl From<PerformanceId> for ChangeId {
     }
 }
 
+impl From<CardId> for ChangeId {
+    fn from(card: CardId) -> Self {
+        Self { venue: card.partition(), item: card.0 }
+    }
+}
+
+impl From<PackageId> for ChangeId {
+    fn from(package: PackageId) -> Self {
+        Self { venue: package.partition(), item: package.0 }
+    }
+}
+
+impl From<UnmergedRecord> for DiscardedChange {
+    fn from(record: UnmergedRecord) -> Self {
+        let id = match &record {
+            UnmergedRecord::Card(card, _since_ms) => ChangeId::from(card.id),
+            UnmergedRecord::Subscribers(package, _renewals) => ChangeId::from(*package),
+        };
+        Self { record: Some(record), ..Self::empty(id) }
+    }
+}
+
 impl DiscardedChange {
+    const fn empty(id: ChangeId) -> Self {
+        Self { id, orders: Vec::new(), purchase: None, cancellation: None, record: None }
+    }
+
+    /// Returns the id under which the change is stored.
+    #[must_use]
+    pub const fn id(&self) -> ChangeId {
+        self.id
+    }
+
     /// Returns the record of [`Difference::UnreadableLog`]. It has the venue's lowest performance id, which is never issued.
     #[must_use]
     pub fn unreadable_log(venue: u32) -> Self {
-        let id = PerformanceId::from_parts(0, venue, 0).into();
-        Self { id, orders: Vec::new(), purchase: None, cancellation: None }
+        Self::empty(PerformanceId::from_parts(0, venue, 0).into())
     }
 
     /// Turns the buyers and ticket holders whose accounts the restore has lost into guests. An account that a deferred
@@ -214,7 +269,7 @@ impl DiscardedCommand {
     pub(crate) fn venue(&self) -> u32 {
         match self {
             Self::Record(change) => change.id.venue,
-            Self::Adopt(id) | Self::AdoptWith(id, _) | Self::Close(id) => id.venue,
+            Self::Adopt(id) | Self::AdoptWith(id, _) | Self::AdoptAvailable(id) | Self::Close(id) => id.venue,
         }
     }
 }
@@ -230,6 +285,9 @@ impl Difference {
             Self::Scan => "scan",
             Self::CanceledPerformance => "canceled_performance",
             Self::UnreadableLog => "unreadable_log",
+            Self::Contact => "contact",
+            Self::Card => "card",
+            Self::SubscriberContact => "subscriber_contact",
         }
     }
 }

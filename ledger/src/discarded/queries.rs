@@ -15,6 +15,7 @@ use crate::read::Reader;
 use crate::rollback::office_partitions;
 use crate::tables;
 use crate::terms::PerformanceStatus;
+use crate::unmerged::UnmergedRecord;
 
 impl Reader<'_> {
     /// Returns this ledger's changes that `restored` lacks: the cancellation of the performance, and the purchases whose
@@ -36,16 +37,14 @@ impl Reader<'_> {
             for order in self.purchase(first.id)?.into_iter().flat_map(|purchase| purchase.orders) {
                 orders.extend(self.discarded_order(restored, order.id)?);
             }
-            let mut change =
-                DiscardedChange { id: first.id.into(), orders, purchase: None, cancellation: None };
+            let mut change = DiscardedChange { orders, ..DiscardedChange::empty(first.id.into()) };
             if !restored.missing_parts(&change)?.is_empty() {
                 change.purchase = self.purchase_state(first.id)?.map(|state| state.purchase);
                 changes.push(change);
             }
         }
         let cancellation = self.performance(performance)?.and_then(|found| found.cancelled_because);
-        let change =
-            DiscardedChange { id: performance.into(), orders: Vec::new(), purchase: None, cancellation };
+        let change = DiscardedChange { cancellation, ..DiscardedChange::empty(performance.into()) };
         if !restored.missing_parts(&change)?.is_empty() {
             changes.push(change);
         }
@@ -161,12 +160,26 @@ impl Reader<'_> {
             differences.extend(is_scheduled.then_some(Difference::CanceledPerformance));
             return Ok(differences);
         }
+        if let Some(record) = &change.record {
+            let difference = match record {
+                UnmergedRecord::Card(..) => Difference::Card,
+                UnmergedRecord::Subscribers(..) => Difference::SubscriberContact,
+            };
+            differences.extend(self.compare_record(record)?.map(|_details| difference));
+            return Ok(differences);
+        }
         let mut is_superseded = true;
         for discarded in &change.orders {
             let order = &discarded.order;
             let stored = self.order(order.id)?;
             is_superseded &= stored.as_ref().is_some_and(|stored| discarded.is_superseded_by(stored));
             differences.extend(discarded.differences(stored.as_ref()));
+            if let Some(stored) = &stored
+                && self.order_extension(order.id)?.contact.updated_by(&discarded.rows.contact).is_some()
+                && stored.buyer.is_customer(&order.buyer.email)
+            {
+                differences.insert(Difference::Contact);
+            }
             for (ticket, scans) in &discarded.scans {
                 let known: TicketAttendance =
                     self.read_office_record(order.performance.0, ticket.0)?.unwrap_or_default();
@@ -197,6 +210,8 @@ impl Reader<'_> {
         let accounts: BTreeSet<_> =
             orders().flat_map(Order::people).filter_map(|person| person.account).collect();
         let latest = orders().next_back();
+        let record_difference =
+            change.record.as_ref().map(|record| self.compare_record(record)).transpose()?.flatten();
         Ok(ChangeSummary {
             id: change.id,
             performance: latest.map_or(PerformanceId(change.id.item), |order| order.performance),
@@ -212,6 +227,8 @@ impl Reader<'_> {
             accounts: Vec::from_iter(accounts),
             recipients: recipients.into_values().collect(),
             last_index: orders().map(|order| order.changed_at_index).max().unwrap_or(0),
+            record: change.record.clone(),
+            record_difference,
         })
     }
 }

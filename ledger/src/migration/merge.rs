@@ -12,6 +12,7 @@ use serde::Deserialize;
 use super::OrderImport;
 use crate::command::SeatOrArea;
 use crate::commerce::Purchase;
+use crate::contact::ContactDetails;
 use crate::erasure::{DeferredErasure, DeferredErasures};
 use crate::error::FatalError;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
@@ -50,6 +51,15 @@ pub enum MergeStep {
     /// the seller releases them, because buyers may have tickets for them.
     #[stored(since = 20)]
     EndClaims,
+    /// Changes nothing, but is refused with [`OrdersClash`](crate::ExtendedRefusal::OrdersClash) if some orders of a new
+    /// purchase cannot be adopted.
+    #[stored(since = 21, fields = 2)]
+    CheckOrders {
+        /// All orders of the purchase, oldest first.
+        orders: Vec<OrderImport>,
+        /// The rows of each order.
+        rows: Vec<OrderRows>,
+    },
 }
 
 /// The seats and admissions that an order has in the yielding group.
@@ -75,7 +85,7 @@ pub(crate) struct ClaimRecord {
     pub(crate) has_new_seats: bool,
 }
 
-/// The scans, door note and deferred erasures of an order, which its adoption does not include.
+/// The records of an order that change without the order itself, such as its scans.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
 pub struct RemainingRecords {
@@ -83,6 +93,9 @@ pub struct RemainingRecords {
     pub(crate) scans: Vec<(TicketId, TicketAttendance)>,
     pub(crate) note: DoorNote,
     pub(crate) erasures: Vec<DeferredErasure>,
+    #[stored(since = 21)]
+    #[serde(default)]
+    pub(crate) contact: ContactDetails,
 }
 
 impl SeatClaim {
@@ -178,6 +191,7 @@ impl Reader<'_> {
             scans: self.ticket_scans(order)?,
             note: self.note_or_default(order)?,
             erasures: erasures.unwrap_or_default().0,
+            contact: self.order_extension(order.id)?.contact,
         })
     }
 }

@@ -3,6 +3,7 @@
 //! Seats 0 to 9 cost 10.00, and seats 10 to 19 cost 20.00. The gateway charges at least 0.50.
 
 mod corrections;
+mod recovery;
 
 use std::sync::Arc;
 

@@ -59,6 +59,7 @@ mod statements;
 mod takeover;
 mod tampering;
 mod transcripts;
+mod two_histories;
 mod venue_migration;
 mod waiting_rooms;
 mod waitlists;

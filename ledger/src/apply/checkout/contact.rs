@@ -15,7 +15,7 @@ use crate::office::till::{
     DeskCommand, Operation, Receipt, ReceiptEvent, RequestedSeats, Reservation, TillCommand,
 };
 use crate::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
-use crate::order::Order;
+use crate::order::{Buyer, Order};
 use crate::refusal::Refusal;
 use crate::{levels, tables};
 
@@ -148,6 +148,25 @@ impl LedgerEntry<'_> {
         self.change_contact(order.id, &|known| {
             *known = ContactDetails { phone: known.phone.clone(), ..ContactDetails::default() };
         })
+    }
+
+    /// Takes the newer details of another history, in which the order has `buyer`. An erasure or a change of buyer in this
+    /// history prevails.
+    pub(in crate::apply) fn adopt_contact(
+        &mut self,
+        order: &Order,
+        buyer: &Buyer,
+        contact: &ContactDetails,
+    ) -> Result<(), FatalError> {
+        if let Some(updated) = self.load_extension(order.id)?.contact.updated_by(contact)
+            && order.buyer.is_customer(&buyer.email)
+            && !self.is_erasure_requested(order)?
+        {
+            self.change_contact(order.id, &|known| known.clone_from(&updated))?;
+            self.changes.push(Change::Order { order: order.id, status: order.status });
+            self.note_erased(Erased::OfficeRow);
+        }
+        Ok(())
     }
 
     /// Unlike an empty entry, this hides no details of the buyer's other orders.

@@ -75,10 +75,11 @@ impl LedgerEntry<'_> {
         }
         extension.is_subscription_ended |= rows.extension.is_subscription_ended;
         extension.moved_seats = rows.extension.moved_seats.clone().or(extension.moved_seats);
-        if order.buyer.is_customer(&buyer.email) && !self.is_erasure_requested(order)? {
-            extension.contact.merge(&rows.contact);
+        if extension.moved_seats != self.load_extension(order.id)?.moved_seats {
+            self.package_changes.adopted_moves.insert(order.id);
         }
         self.save_extension(order.id, &extension)?;
+        self.adopt_contact(order, buyer, &rows.contact)?;
         if let Some(campaign) = &rows.campaign {
             self.record_campaign(order, campaign)?;
             self.update_campaign_sales(order)?;

@@ -18,12 +18,13 @@ impl LedgerEntry<'_> {
                 self.merge_returns(venue, orders, record.as_deref(), rows)
             }
             MergeStep::Finish(records) => self.finish_merge(venue, records),
+            MergeStep::CheckOrders { orders, rows } => self.check_new_orders(venue, orders, rows),
             MergeStep::EndClaims => self.end_seat_claims(venue),
         }
     }
 
     fn finish_merge(&mut self, venue: u32, records: &RemainingRecords) -> CommandResult {
-        let RemainingRecords { order, scans, note, erasures } = records;
+        let RemainingRecords { order, scans, note, erasures, contact } = records;
         self.check_remaining_records(venue, records)?;
         // All checks passed; no rejection past this point.
         self.release_claimed_seats(order)?;
@@ -42,6 +43,7 @@ impl LedgerEntry<'_> {
                 self.set_deferred(&stored, *request, true)?;
             }
         }
+        self.adopt_contact(&stored, &order.buyer, contact)?;
         Ok(Outcome::Done)
     }
 

@@ -43,7 +43,7 @@ impl LedgerEntry<'_> {
             MigrationAction::Late { order, news } => self.apply_late_result(venue, epoch, *order, news),
             MigrationAction::Withdraw { order, why } => self.retract_verdict(venue, epoch, *order, why),
             MigrationAction::Close { order, end } => self.close_conflict(venue, epoch, *order, *end),
-            MigrationAction::Adopt(adoption) => self.adopt_order(venue, adoption, None),
+            MigrationAction::Adopt(adoption) => self.adopt_order(venue, adoption, None, None),
         }
     }
 

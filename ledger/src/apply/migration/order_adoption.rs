@@ -3,15 +3,17 @@
 use std::collections::BTreeSet;
 
 use crate::apply::imports::purchase_import::check_imported_record;
+use crate::apply::recovery::seat_check::SeatCheck;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::change::{OutboxTask, SeatStatus};
-use crate::command::{Outcome, PricedSeat, SeatOrArea};
+use crate::change::OutboxTask;
+use crate::command::{Outcome, PricedSeat};
 use crate::commerce::Purchase;
 use crate::exchange::ExchangeRefusal;
 use crate::migration::OrderImport;
 use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, OrderStatus};
+use crate::order_rows::OrderRows;
 use crate::refusal::Refusal;
 use crate::tables::{self, order_key};
 use crate::terms::PerformanceStatus;
@@ -24,6 +26,7 @@ impl LedgerEntry<'_> {
         venue: u32,
         adoption: &OrderImport,
         record: Option<&Purchase>,
+        rows: Option<&OrderRows>,
     ) -> CommandResult {
         let order = &adoption.order;
         if order.id.partition() != venue || order.performance.partition() != venue {
@@ -42,10 +45,11 @@ impl LedgerEntry<'_> {
         if order.has_other_orders() && !is_alone {
             return Err(ExchangeRefusal::NotImportable.into());
         }
-        let seats = self.unclaimed_seats(order, &valid_seats(order))?;
-        self.check_adoptable(adoption, &seats)?;
+        let mut check = SeatCheck::default();
+        self.check_adoptable(&mut check, adoption, rows)?;
         check_imported_record(record, std::slice::from_ref(order))?;
         // All checks passed; no rejection past this point.
+        self.free_checked_seats(check)?;
         self.steps.import_purchase(self, record, std::slice::from_ref(order))?;
         self.insert_adopted_order(order.clone())
     }
@@ -78,11 +82,12 @@ impl LedgerEntry<'_> {
     }
 
     /// Rejects the adoption if the order has a pending payment or refund, or if its seats cannot be booked
-    /// here. `places` are the seats that must be free.
+    /// here.
     pub(super) fn check_adoptable(
         &mut self,
+        check: &mut SeatCheck,
         adoption: &OrderImport,
-        places: &[PricedSeat],
+        rows: Option<&OrderRows>,
     ) -> Result<(), ApplyError> {
         let OrderImport { order, layout_version, .. } = adoption;
         let inventory = self.inventory(order.performance)?;
@@ -101,22 +106,8 @@ impl LedgerEntry<'_> {
             let words = "the hall has another seat map than when the order was placed";
             return Err(Refusal::Invalid(words.to_owned()).into());
         }
-        if inventory.are_free(places) {
-            return Ok(());
-        }
-        let seats = places.iter().filter_map(|place| match place.place {
-            SeatOrArea::Seat(seat) => (inventory.status(seat) != Some(SeatStatus::Free)).then_some(seat),
-            SeatOrArea::Area(_) => None,
-        });
-        let seats: Vec<_> = seats.collect();
-        let area = places.iter().find_map(|place| match place.place {
-            SeatOrArea::Area(area) => Some(area),
-            SeatOrArea::Seat(_) => None,
-        });
-        match area.filter(|_area| seats.is_empty()) {
-            Some(area) => Err(Refusal::AreaFull { area, free: inventory.area_capacity_left(area) }.into()),
-            None => Err(Refusal::SeatsTaken { seats }.into()),
-        }
+        let refusal = self.check_adopted_seats(check, order, valid_seats(order), rows)?;
+        refusal.map_or(Ok(()), |refusal| Err(refusal.into()))
     }
 }
 

@@ -3,16 +3,18 @@
 //! An exchange moves tickets and credit between orders, so its whole [purchase](crate::purchase) is adopted at once.
 //! An order that both groups have must not have changed here since the takeover.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::order_adoption::valid_seats;
 use crate::apply::imports::purchase_import::check_imported_record;
+use crate::apply::recovery::seat_check::SeatCheck;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
-use crate::command::{Outcome, PricedSeat, SeatOrArea};
+use crate::command::{Outcome, SeatOrArea};
 use crate::commerce::Purchase;
 use crate::error::FatalError;
 use crate::exchange::ExchangeRefusal;
-use crate::ids::{OrderId, PerformanceId};
+use crate::extended::ExtendedRefusal;
+use crate::ids::OrderId;
 use crate::migration::OrderImport;
 use crate::money::PostingAccount;
 use crate::office::rows::{OfficeRows, ReportedOrder};
@@ -35,9 +37,11 @@ impl LedgerEntry<'_> {
             has_new_order |= tables::read_order(&*self.tables.orders, import.order.id)?.is_none();
         }
         let outcome = match imports {
-            [only] if record.is_some() || !rows.is_empty() => self.adopt_order(venue, only, record)?,
+            [only] if record.is_some() || !rows.is_empty() => {
+                self.adopt_order(venue, only, record, rows.first())?
+            }
             _ if !has_new_order && is_whole_purchase(venue, imports, record) => Outcome::Done,
-            _ => self.adopt_later_version(venue, imports, record)?,
+            _ => self.adopt_later_version(venue, imports, record, rows)?,
         };
         for (import, rows) in imports.iter().zip(rows).filter(|_pair| has_new_order) {
             let order = self.load_linked_order(import.order.id)?;
@@ -76,7 +80,7 @@ impl LedgerEntry<'_> {
             is_merged &= stored.is_some_and(|stored| is_earlier_version(order, &stored));
         }
         if !is_merged {
-            self.adopt_later_version(venue, imports, record)?;
+            self.adopt_later_version(venue, imports, record, rows)?;
             for (import, rows) in imports.iter().zip(rows) {
                 let order = self.load_linked_order(import.order.id)?;
                 self.import_order_rows(&order, &import.order.buyer, rows)?;
@@ -85,36 +89,74 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Done)
     }
 
+    /// Applies [`MergeStep::CheckOrders`](crate::migration::MergeStep::CheckOrders).
+    pub(super) fn check_new_orders(
+        &mut self,
+        venue: u32,
+        imports: &[OrderImport],
+        rows: &[OrderRows],
+    ) -> CommandResult {
+        if imports.len() > MAX_BASKET_ORDERS
+            || imports.iter().any(|import| import.order.performance.partition() != venue)
+        {
+            return Err(ExchangeRefusal::NotImportable.into());
+        }
+        let mut check = SeatCheck::default();
+        let mut clashing = Vec::new();
+        for (index, import) in imports.iter().enumerate() {
+            match self.check_adoptable(&mut check, import, rows.get(index)) {
+                Err(ApplyError::Refused(_reason)) => clashing.push(import.order.id),
+                result => result?,
+            }
+        }
+        if clashing.is_empty() {
+            Ok(Outcome::Done)
+        } else {
+            Err(ExtendedRefusal::OrdersClash(clashing).into())
+        }
+    }
+
     fn adopt_later_version(
         &mut self,
         venue: u32,
         imports: &[OrderImport],
         record: Option<&Purchase>,
+        rows: &[OrderRows],
     ) -> CommandResult {
         if !is_whole_purchase(venue, imports, record) {
             return Err(ExchangeRefusal::NotImportable.into());
         }
         let (mut shared, mut new) = (Vec::new(), Vec::new());
-        for import in imports {
+        for (index, import) in imports.iter().enumerate() {
             match tables::read_order(&*self.tables.orders, import.order.id)? {
                 Some(stored) => shared.push((stored, &import.order)),
-                None => new.push(import),
+                None => new.push((import, rows.get(index))),
             }
         }
-        let mut freed = Vec::new();
+        let mut check = SeatCheck::default();
         for (stored, imported) in &shared {
             let canceled = canceled_tickets(stored, imported);
             if !is_earlier_version(stored, imported) || !self.used_among(stored, &canceled)?.is_empty() {
                 return Err(ExchangeRefusal::TicketsChanged.into());
             }
-            freed.extend(
+            check.freed.extend(
                 canceled.iter().map(|index| (stored.performance, stored.tickets[*index].place.place)),
             );
         }
-        self.check_adopted_seats(&new, freed)?;
+        let mut numbered = BTreeSet::new();
+        for (import, rows) in &new {
+            for seat in self.unclaimed_seats(&import.order, &valid_seats(&import.order))? {
+                let key = (import.order.performance, seat.place);
+                if matches!(seat.place, SeatOrArea::Seat(_)) && !numbered.insert(key) {
+                    return Err(ExchangeRefusal::NotImportable.into());
+                }
+            }
+            self.check_adoptable(&mut check, import, *rows)?;
+        }
         let orders: Vec<Order> = imports.iter().map(|import| import.order.clone()).collect();
         check_imported_record(record, &orders)?;
         // All checks passed; no rejection past this point.
+        self.free_checked_seats(check)?;
         self.steps.import_purchase(self, record, &orders)?;
         for (mut stored, imported) in shared {
             let canceled = canceled_tickets(&stored, imported);
@@ -126,42 +168,16 @@ impl LedgerEntry<'_> {
             stored.purchase.clone_from(&imported.purchase);
             self.save_order(&mut stored)?;
         }
-        for import in &new {
+        for (import, _rows) in &new {
             self.insert_adopted_order(import.order.clone())?;
         }
-        for OrderImport { order, .. } in new {
+        for (OrderImport { order, .. }, _rows) in new {
             let Some(replacement) = order.completed_replacement() else { continue };
             let old = self.load_linked_order(replacement.order)?;
             self.track_copy_of_buyer(&old, order)?;
             self.inherit_door_note(&old, order)?;
         }
         Ok(Outcome::Done)
-    }
-
-    /// Checks that the orders can be booked together, once the replaced tickets have `freed` their seats.
-    fn check_adopted_seats(
-        &mut self,
-        imports: &[&OrderImport],
-        mut freed: Vec<(PerformanceId, SeatOrArea)>,
-    ) -> Result<(), ApplyError> {
-        let mut needed = BTreeMap::<PerformanceId, Vec<PricedSeat>>::new();
-        let mut numbered = BTreeSet::new();
-        for import in imports {
-            let performance = import.order.performance;
-            let needed = needed.entry(performance).or_default();
-            for seat in self.unclaimed_seats(&import.order, &valid_seats(&import.order))? {
-                let key = (performance, seat.place);
-                if matches!(seat.place, SeatOrArea::Seat(_)) && !numbered.insert(key) {
-                    return Err(ExchangeRefusal::NotImportable.into());
-                }
-                match freed.iter().position(|free| *free == key) {
-                    Some(index) => _ = freed.swap_remove(index),
-                    None => needed.push(seat),
-                }
-            }
-            self.check_adoptable(import, needed)?;
-        }
-        Ok(())
     }
 }
 

@@ -8,7 +8,7 @@ use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
 use crate::debts::{Debt, DebtKind};
 use crate::error::FatalError;
-use crate::ids::{OrderId, TicketId};
+use crate::ids::{OfficeId, OrderId, TicketId};
 use crate::migration::{
     Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, GatewayResult, HandoverPoint, MigrationPhase,
     MigrationState,
@@ -16,6 +16,7 @@ use crate::migration::{
 use crate::office::door::TicketAttendance;
 use crate::office::rows::{OfficeRows, ReportedOrder};
 use crate::order::{Order, OrderStatus};
+use crate::order_extension::OrderExtension;
 use crate::refusal::Refusal;
 use crate::tables::{self, PairKey, order_key, split_pair};
 use crate::{levels, record};
@@ -59,6 +60,15 @@ impl LedgerEntry<'_> {
                 self.save_conflict(venue, &Conflict::new(order, ConflictCause::Changed))?;
             }
         }
+        if self.level >= levels::SHARED_RECOVERY {
+            for (id, extension) in self.tables.offices.all::<OrderExtension>(OfficeId::for_venue(venue).0)? {
+                if extension.contact.last_entered_ms() >= Some(base.link.now_ms)
+                    && tables::read_order(&*self.tables.orders, OrderId(id))?.is_some()
+                {
+                    self.save_conflict(venue, &Conflict::new(OrderId(id), ConflictCause::Changed))?;
+                }
+            }
+        }
         for order in self.orders_changed_after(venue, base.link.index)? {
             let origin = if base.is_before(order) { ConflictCause::Late } else { ConflictCause::Changed };
             self.save_conflict(venue, &Conflict::new(order, origin))?;
@@ -94,7 +104,11 @@ impl LedgerEntry<'_> {
         // new owner has the order.
         let may_be_late = verdict != ConflictVerdict::Leave
             && self.tables.offices.one::<ReportedOrder>(order.performance.0, id.0)?.is_some();
-        check_verdict(&order, if may_be_late { ConflictCause::Late } else { conflict.origin }, verdict)?;
+        let is_repaid_by_hand =
+            verdict == ConflictVerdict::Leave && conflict.objection.is_some() && self.has_only_debts(id)?;
+        if !is_repaid_by_hand {
+            check_verdict(&order, if may_be_late { ConflictCause::Late } else { conflict.origin }, verdict)?;
+        }
         // All checks passed; no rejection past this point.
         let mut has_debt = false;
         if verdict == ConflictVerdict::Refund {
@@ -155,7 +169,8 @@ impl LedgerEntry<'_> {
         let is_merge = self.level >= levels::TAKEOVER_MERGE
             && conflict.origin == ConflictCause::Changed
             && conflict.verdict.is_none();
-        if conflict.verdict != Some(ConflictVerdict::Keep) && !is_merge {
+        let is_rejected_debt = conflict.verdict != Some(ConflictVerdict::Leave) && self.has_only_debts(id)?;
+        if conflict.verdict != Some(ConflictVerdict::Keep) && !is_merge && !is_rejected_debt {
             return Err(Refusal::StaleStep.into());
         }
         // All checks passed; no rejection past this point.
@@ -256,6 +271,13 @@ impl LedgerEntry<'_> {
             self.save_conflict(id.partition(), &reopened)?;
         }
         self.may_draw_on(id)
+    }
+
+    /// Returns whether nothing is left of an order but money that staff owe its buyer. If the new owner rejects such an
+    /// order, an operator must repay the money and then leave the order.
+    fn has_only_debts(&self, id: OrderId) -> Result<bool, ApplyError> {
+        let order = self.load_order(id)?;
+        Ok(self.level >= levels::SHARED_RECOVERY && order.is_closed() && !order.debts().is_empty())
     }
 
     fn has_yielded(&self, venue: u32) -> bool {

@@ -11,7 +11,8 @@ use crate::hold::Hold;
 use crate::ids::{HoldId, PerformanceId};
 use crate::inventory::Inventory;
 use crate::layout::SeatIndex;
-use crate::packages::{KeptSeats, PackageDate, Renewal, RenewalStatus};
+use crate::office::rows::OfficeRows;
+use crate::packages::{KeptDate, KeptSeats, PackageDate, PackageSale, Renewal, RenewalStatus};
 use crate::tables::{self, KillRecord};
 
 const RENEWAL_REASON: &str = "Kept for season ticket renewals";
@@ -26,6 +27,41 @@ impl LedgerEntry<'_> {
         }
         self.package_changes.renewals.insert((renewal.package, renewal.id));
         self.revive_kept_seats(renewal)
+    }
+
+    /// Returns the kept seats of a sale's open renewal or added date, and the holds that may have taken them.
+    pub(in crate::apply) fn seats_kept_for(
+        &self,
+        performance: PerformanceId,
+        sale: &PackageSale,
+    ) -> Result<(Vec<KeptSeats>, Vec<HoldId>), FatalError> {
+        if let Some(first) = sale.added_to
+            && let Some(row) = self.tables.offices.one::<KeptDate>(performance.0, first.0)?
+        {
+            return Ok((vec![row.kept], Vec::from_iter(row.reservation)));
+        }
+        if let Some(id) = sale.renewal
+            && let Some(mut renewal) = self.tables.offices.one::<Renewal>(sale.package.0, id.0)?
+            && renewal.status == RenewalStatus::Open
+        {
+            renewal.kept.retain(|kept| kept.performance == performance);
+            return Ok((renewal.kept, renewal.holds));
+        }
+        Ok((Vec::new(), Vec::new()))
+    }
+
+    /// Frees the seats of [`seats_kept_for`](Self::seats_kept_for) until the command ends.
+    pub(in crate::apply) fn revive_seats_kept_for(
+        &mut self,
+        performance: PerformanceId,
+        sale: &PackageSale,
+    ) -> Result<(), FatalError> {
+        let (kept, _holds) = self.seats_kept_for(performance, sale)?;
+        if !kept.is_empty() {
+            self.package_changes.subscriptions.extend(sale.added_to.map(|first| (sale.package, first)));
+            self.package_changes.renewals.extend(sale.renewal.map(|renewal| (sale.package, renewal)));
+        }
+        kept.iter().try_for_each(|kept| self.revive_kill_part(kept))
     }
 
     /// Stores renewals and kills their free seats on `dates`. Their seat numbers are those of the first date.

@@ -27,6 +27,8 @@ use crate::packages::{
 #[derive(Default)]
 pub(super) struct PackageChanges {
     pub(super) orders: BTreeSet<OrderId>,
+    /// The first orders of the subscriptions that another history has moved to other seats.
+    pub(super) adopted_moves: BTreeSet<OrderId>,
     renewals: BTreeSet<(PackageId, RenewalId)>,
     /// The first orders of the subscriptions whose seats on added dates may have to change.
     subscriptions: BTreeSet<(PackageId, OrderId)>,
@@ -34,7 +36,10 @@ pub(super) struct PackageChanges {
 
 impl PackageChanges {
     pub(super) fn is_empty(&self) -> bool {
-        self.orders.is_empty() && self.renewals.is_empty() && self.subscriptions.is_empty()
+        self.orders.is_empty()
+            && self.adopted_moves.is_empty()
+            && self.renewals.is_empty()
+            && self.subscriptions.is_empty()
     }
 }
 
@@ -90,6 +95,9 @@ impl LedgerEntry<'_> {
             if self.memory.sells_venue(order.partition()) {
                 self.update_subscription(order)?;
             }
+        }
+        while let Some(first) = self.package_changes.adopted_moves.pop_first() {
+            self.follow_adopted_move(first)?;
         }
         while let Some((package, id)) = self.package_changes.renewals.pop_first() {
             if self.memory.sells_venue(package.partition())

@@ -9,12 +9,12 @@ use crate::exchange::source::ExchangeTerms;
 use crate::exchange::{ExchangeRefusal, Replacement};
 use crate::extended::ExtendedRefusal;
 use crate::history::Actor;
-use crate::ids::{PerformanceId, TicketId};
+use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::layout::SeatIndex;
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::Order;
 use crate::packages::{
-    MovableSeries, MovedSeats, Package, PackageDate, Renewal, RenewalStatus, SEAT_MOVE_GATEWAY,
+    MovableSeries, MovedSeats, Package, PackageDate, Renewal, RenewalStatus, SEAT_MOVE_GATEWAY, SeatMap,
     SeatMoveRefusal, SeatMoveRequest,
 };
 use crate::pricing::{Pricing, SaleKind};
@@ -72,6 +72,15 @@ impl LedgerEntry<'_> {
         self.package_changes.orders.insert(series.first_order);
         renewals.into_iter().try_for_each(|renewal| self.move_renewal(renewal))?;
         Ok(Outcome::Treated { count: moves.len() as u32 })
+    }
+
+    /// Moves the open renewals to the subscription's current seats. Seats that are taken become conflicts of the renewal.
+    pub(super) fn follow_adopted_move(&mut self, first: OrderId) -> Result<(), FatalError> {
+        let Some(subscribed) = self.subscribed_seats(first)? else { return Ok(()) };
+        let (seats, seat_map) =
+            subscribed.at(&self.inventory_mut(subscribed.latest.performance)?.offer.terms);
+        let moves = self.plan_renewal_moves(first, seat_map, &seats)?;
+        moves.into_iter().try_for_each(|renewal| self.move_renewal(renewal))
     }
 
     fn select_moved_seats(
@@ -201,15 +210,41 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Rejects seats that the subscriber's open renewals could not keep. A renewal that is being paid stays as it is.
+    /// Rejects seats that the subscriber's open renewals could not keep.
     fn check_renewal_moves(
         &mut self,
         series: &MovableSeries,
         seats: &[SeatIndex],
     ) -> Result<Vec<RenewalMove>, ApplyError> {
+        let typed = seats.iter().zip(&series.seats);
+        let typed: Vec<_> =
+            typed.map(|(seat, (_old, ticket_type))| (SeatOrArea::Seat(*seat), ticket_type.clone())).collect();
+        let moves = self.plan_renewal_moves(series.first_order, series.dates[0].seat_map, &typed)?;
+        for RenewalMove { old, new, dates } in &moves {
+            let mut gained = new.numbered_seats();
+            gained.retain(|seat| !old.numbered_seats().contains(seat));
+            for date in dates.iter().filter(|date| date.seat_map() == dates[0].seat_map()) {
+                let inventory = self.inventory_for_subscriber(date.performance, Some(old))?;
+                if let Some(seat) = gained.iter().copied().find(|seat| !inventory.is_free(*seat)) {
+                    return Err(
+                        SeatMoveRefusal::SeatUnavailable { performance: date.performance, seat }.into()
+                    );
+                }
+            }
+        }
+        Ok(moves)
+    }
+
+    /// A renewal that is being paid stays as it is.
+    fn plan_renewal_moves(
+        &mut self,
+        first: OrderId,
+        seat_map: SeatMap,
+        seats: &[(SeatOrArea, String)],
+    ) -> Result<Vec<RenewalMove>, FatalError> {
         let mut moves = Vec::new();
-        for (id, next) in self.tables.offices.all::<Package>(group_scope(series.package.partition()))? {
-            let Some(old) = self.tables.offices.one::<Renewal>(id, series.first_order.0)? else { continue };
+        for (id, next) in self.tables.offices.all::<Package>(group_scope(first.partition()))? {
+            let Some(old) = self.tables.offices.one::<Renewal>(id, first.0)? else { continue };
             let dates = PackageDate::remaining(self.package_dates(&next.definition.performances)?);
             if dates.is_empty()
                 || old.status != RenewalStatus::Open
@@ -217,24 +252,14 @@ impl LedgerEntry<'_> {
             {
                 continue;
             }
-            let matches = self.match_seats(series.dates[0].seat_map, dates[0].seat_map())?;
+            let matches = self.match_seats(seat_map, dates[0].seat_map())?;
             let mut new =
                 Renewal { conflicts: Vec::new(), kept: Vec::new(), holds: Vec::new(), ..old.clone() };
-            let matched = seats.iter().zip(&series.seats).filter_map(|(seat, (_old, ticket_type))| {
-                Some((*matches.get(&SeatOrArea::Seat(*seat))?, ticket_type.clone()))
-            });
+            let matched = seats
+                .iter()
+                .filter_map(|(seat, ticket_type)| Some((*matches.get(seat)?, ticket_type.clone())));
             new.seats = matched.collect();
             new.missing_seats = (seats.len() - new.seats.len()) as u16;
-            let mut gained = new.numbered_seats();
-            gained.retain(|seat| !old.numbered_seats().contains(seat));
-            for date in dates.iter().filter(|date| date.seat_map() == dates[0].seat_map()) {
-                let inventory = self.inventory_for_subscriber(date.performance, Some(&old))?;
-                if let Some(seat) = gained.iter().copied().find(|seat| !inventory.is_free(*seat)) {
-                    return Err(
-                        SeatMoveRefusal::SeatUnavailable { performance: date.performance, seat }.into()
-                    );
-                }
-            }
             moves.push(RenewalMove { old, new, dates });
         }
         Ok(moves)

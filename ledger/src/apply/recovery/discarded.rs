@@ -2,27 +2,32 @@
 //!
 //! An adoption takes a purchase's stored orders out of the seats and counters, and puts their final versions in.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use super::lost_payments::LOST_ORDER_REASON;
+use super::seat_check::SeatCheck;
+use crate::apply::after_sales::history::Cause;
+use crate::apply::commit::SeatRelease;
 use crate::apply::holds::ticket_limits::counted_tickets;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::state_updates::{FREE_SEAT, booked_by, held_by, without_prices};
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::change::{Change, OrderNotice, OutboxTask, TicketNotice};
-use crate::command::{Outcome, PricedSeat, SeatOrArea};
+use crate::command::{CancellingParty, Outcome, PricedSeat, SeatOrArea};
 use crate::discarded::{
     ChangeId, DiscardedChange, DiscardedCommand, DiscardedOrder, DiscardedRefusal, PARTNERS_MAX, merge_scans,
 };
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::hold::Hold;
-use crate::ids::{PerformanceId, TicketId};
+use crate::ids::{OrderId, PerformanceId, TicketId};
 use crate::levels;
 use crate::office::door::{TicketAttendance, Visitors};
 use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::{Order, OrderStatus, RefundId, RefundStatus, TicketStatus};
 use crate::promo_codes::{CodeUsage, ReturnedUses};
 use crate::refusal::Refusal;
+use crate::rules::{Action, Party};
 use crate::tables::{self, order_key};
 use crate::terms::PerformanceStatus;
 
@@ -32,6 +37,8 @@ struct Adoption<'c> {
     stored: Option<Order>,
     /// The hold from which the order was placed, if it survived the restore and has no other order.
     hold: Option<Hold>,
+    /// Whether the order is adopted without its seats, and then refunded.
+    is_refunded: bool,
 }
 
 impl LedgerEntry<'_> {
@@ -41,8 +48,9 @@ impl LedgerEntry<'_> {
             DiscardedCommand::Record(change) => {
                 self.tables.offices.put_record(scope, change.id.item, &**change)?
             }
-            DiscardedCommand::Adopt(id) => return self.adopt_discarded(*id, &[]),
-            DiscardedCommand::AdoptWith(id, partners) => return self.adopt_discarded(*id, partners),
+            DiscardedCommand::Adopt(id) => return self.adopt_discarded(*id, &[], false),
+            DiscardedCommand::AdoptAvailable(id) => return self.adopt_discarded(*id, &[], true),
+            DiscardedCommand::AdoptWith(id, partners) => return self.adopt_discarded(*id, partners, false),
             DiscardedCommand::Close(id) => self.close_discarded(*id)?,
         }
         Ok(Ok(ExtendedOutcome::Base(Outcome::Done)))
@@ -102,7 +110,12 @@ impl LedgerEntry<'_> {
         }))
     }
 
-    fn adopt_discarded(&mut self, id: ChangeId, partners: &[ChangeId]) -> ExtendedCommandResult {
+    fn adopt_discarded(
+        &mut self,
+        id: ChangeId,
+        partners: &[ChangeId],
+        refunds_clashes: bool,
+    ) -> ExtendedCommandResult {
         let change = self.read_discarded(id)?.filter(|change| !change.orders.is_empty());
         let changes = self.add_partners(change.ok_or(Refusal::UnknownOrder)?, partners)?;
         let mut adoptions = Vec::new();
@@ -111,10 +124,13 @@ impl LedgerEntry<'_> {
             self.inventory(order.performance)?;
             let stored = tables::read_order(&*self.tables.orders, order.id)?;
             let hold = self.surviving_hold(order)?;
-            adoptions.push(Adoption { discarded, stored, hold });
+            adoptions.push(Adoption { discarded, stored, hold, is_refunded: false });
         }
         let replaces_orders = adoptions.iter().any(Adoption::changes_order);
-        if replaces_orders && let Some(refusal) = self.find_adoption_obstacle(&adoptions)? {
+        let mut check = SeatCheck::default();
+        if replaces_orders
+            && let Some(refusal) = self.find_adoption_obstacle(&mut check, &mut adoptions, refunds_clashes)?
+        {
             return Ok(Err(ExtendedRefusal::Discarded(refusal)));
         }
         // All checks passed; no rejection past this point.
@@ -122,6 +138,7 @@ impl LedgerEntry<'_> {
             for adoption in &adoptions {
                 self.remove_stored_version(adoption)?;
             }
+            self.free_checked_seats(check)?;
             let mut remaining = adoptions.as_slice();
             for change in &changes {
                 let (own, rest) = remaining.split_at(change.orders.len());
@@ -130,17 +147,26 @@ impl LedgerEntry<'_> {
             }
         }
         for adoption in &adoptions {
+            let DiscardedOrder { order, rows, .. } = adoption.discarded;
             self.adopt_door_records(adoption.discarded)?;
+            if let Some(stored) = tables::read_order(&*self.tables.orders, order.id)? {
+                self.adopt_contact(&stored, &order.buyer, &rows.contact)?;
+            }
+            if adoption.is_refunded {
+                self.refund_seatless_order(order.id)?;
+            }
         }
         self.apply_discarded(&DiscardedCommand::Close(id))
     }
 
     fn find_adoption_obstacle(
         &mut self,
-        adoptions: &[Adoption<'_>],
+        check: &mut SeatCheck,
+        adoptions: &mut [Adoption<'_>],
+        refunds_clashes: bool,
     ) -> Result<Option<DiscardedRefusal>, ApplyError> {
-        let mut freed = Vec::new();
-        for Adoption { discarded, stored, hold } in adoptions {
+        check.ignores_claims = self.level < levels::SHARED_RECOVERY;
+        for Adoption { discarded, stored, hold, .. } in &*adoptions {
             if let Some(stored) = stored
                 && (!discarded.includes(stored, self.steps)
                     || self.cancels_newly_used_ticket(discarded, stored)?)
@@ -155,11 +181,11 @@ impl LedgerEntry<'_> {
                 return Ok(Some(DiscardedRefusal::SeatUnavailable));
             }
             let seats = stored.iter().flat_map(booked_seats).chain(held_seats(hold.as_ref()));
-            freed.extend(seats.map(|seat| (discarded.order.performance, seat.place)));
+            check.freed.extend(seats.map(|seat| (discarded.order.performance, seat.place)));
+            check.holds.extend(hold.as_ref().map(|_hold| discarded.order.hold));
         }
-        let mut needed = BTreeMap::<PerformanceId, Vec<PricedSeat>>::new();
         for adoption in adoptions {
-            let DiscardedOrder { order, hold, layout_version, .. } = adoption.discarded;
+            let DiscardedOrder { order, hold, layout_version, rows, .. } = adoption.discarded;
             let inventory = self.inventory(order.performance)?;
             let terms = &inventory.offer.terms;
             if terms.layout_version != *layout_version
@@ -174,15 +200,12 @@ impl LedgerEntry<'_> {
             if order.occupies_seats() && inventory.offer.status == PerformanceStatus::Cancelled {
                 return Err(Refusal::PerformanceCancelled.into());
             }
-            let needed = needed.entry(order.performance).or_default();
-            for seat in booked_seats(order).into_iter().chain(held_seats(hold.as_ref())) {
-                match freed.iter().position(|free| *free == (order.performance, seat.place)) {
-                    Some(index) => _ = freed.swap_remove(index),
-                    None => needed.push(seat),
-                }
-            }
-            if !inventory.are_free(needed) {
-                return Ok(Some(DiscardedRefusal::SeatUnavailable));
+            let seats = [booked_seats(order), held_seats(hold.as_ref())].concat();
+            let without_order = (refunds_clashes && is_refundable(order)).then(|| check.clone());
+            if self.check_adopted_seats(check, order, seats, Some(rows))?.is_some() {
+                let Some(earlier) = without_order else { return Ok(Some(DiscardedRefusal::SeatUnavailable)) };
+                *check = earlier;
+                adoption.is_refunded = true;
             }
         }
         Ok(None)
@@ -215,7 +238,7 @@ impl LedgerEntry<'_> {
             self.insert_final_version(adoption, order)?;
             self.import_order_rows(order, &adoption.discarded.order.buyer, &adoption.discarded.rows)?;
             self.resume_adopted_refunds(order)?;
-            if adoption.changes_order() {
+            if adoption.changes_order() && !adoption.is_refunded {
                 self.notify_of_adoption(adoption.stored.as_ref(), order)?;
             }
             self.save_order(order)?;
@@ -263,12 +286,17 @@ impl LedgerEntry<'_> {
 
     /// Takes the order's seats, and adds it to the counts and indexes. The caller must save it.
     fn insert_final_version(&mut self, adoption: &Adoption<'_>, order: &Order) -> Result<(), FatalError> {
-        let (performance, seats) = (order.performance, booked_seats(order));
-        self.inventory_mut(performance)?.transition_seats(
-            without_prices(&seats),
-            FREE_SEAT,
-            booked_by(order.id),
-        )?;
+        let performance = order.performance;
+        if self.level >= levels::SHARED_RECOVERY {
+            self.release_claimed_seats(order)?;
+        }
+        if !adoption.is_refunded {
+            self.inventory_mut(performance)?.transition_seats(
+                without_prices(&booked_seats(order)),
+                FREE_SEAT,
+                booked_by(order.id),
+            )?;
+        }
         if let Some(hold) = &adoption.discarded.hold {
             self.inventory_mut(performance)?.transition_seats(
                 without_prices(&hold.places),
@@ -280,8 +308,10 @@ impl LedgerEntry<'_> {
             self.memory.index_hold(order.hold, hold);
             self.save_hold(order.hold, hold)?;
         }
-        self.add_live_tickets(performance, &order.customers, counted_tickets(order))?;
-        self.add_confirmations(order)?;
+        if !adoption.is_refunded {
+            self.add_live_tickets(performance, &order.customers, counted_tickets(order))?;
+            self.add_confirmations(order)?;
+        }
         self.replace_code_uses(adoption, order)?;
         if adoption.stored.is_none() {
             self.count_order_hold(order)?;
@@ -292,6 +322,21 @@ impl LedgerEntry<'_> {
             self.add_task(OutboxTask::IndexOrder { account, order: order.id })?;
         }
         Ok(())
+    }
+
+    fn refund_seatless_order(&mut self, id: OrderId) -> Result<(), FatalError> {
+        let mut order = self.load_linked_order(id)?;
+        let tickets = order.valid_ticket_indices();
+        let cause = Cause::system(LOST_ORDER_REASON);
+        let seats = SeatRelease::NeverBooked;
+        let refund =
+            self.book_cancellation(&mut order, &tickets, CancellingParty::Seller, seats, &cause)?.refund;
+        if refund.is_none() {
+            self.add_cancellation_remark(&mut order, &tickets, &cause);
+        }
+        self.notify_holders(&order, &tickets, TicketNotice::Cancelled)?;
+        self.notify_buyer(&order, OrderNotice::Cancelled { refund })?;
+        self.save_order(&mut order)
     }
 
     fn replace_code_uses(&mut self, adoption: &Adoption<'_>, order: &Order) -> Result<(), FatalError> {
@@ -410,6 +455,14 @@ impl Adoption<'_> {
         }
         order
     }
+}
+
+/// An exchange is not refunded, because dismissing it leaves the buyer their earlier tickets.
+fn is_refundable(order: &Order) -> bool {
+    let may_cancel = |index: usize| order.permits(Action::Cancel, Party::System, index, false).is_ok();
+    order.status == OrderStatus::Booked
+        && order.replacement().is_none()
+        && order.valid_ticket_indices().into_iter().all(may_cancel)
 }
 
 fn booked_seats(order: &Order) -> Vec<PricedSeat> {

@@ -5,3 +5,4 @@ mod lost_exchanges;
 pub(super) mod lost_payments;
 mod order_recovery;
 mod rollbacks;
+pub(super) mod seat_check;
