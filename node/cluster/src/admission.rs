@@ -154,6 +154,7 @@ impl ConfinedSender<'_> {
                 .placement(query.venue)
                 .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to)),
             ExtendedQuery::UnclaimedSeats(query) => self.has_conflicts_at(query.venue),
+            ExtendedQuery::RecordDifferences(query) => self.has_conflicts_at(query.venue),
             ExtendedQuery::LatestReviews(_) | ExtendedQuery::Providers(_) => true,
             ExtendedQuery::EndpointCreators(_)
             | ExtendedQuery::Books(_)
@@ -175,6 +176,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::DiscardedChanges(_)
             | ExtendedQuery::HasDiscardedOrders(_)
             | ExtendedQuery::IsDiscardedOrder(_)
+            | ExtendedQuery::UnmergedRecords(_)
             | ExtendedQuery::HasGatewayPayments(_)
             | ExtendedQuery::HasStatement(_)
             | ExtendedQuery::Statements(_)

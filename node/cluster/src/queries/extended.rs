@@ -110,6 +110,8 @@ extended_queries! {
     Statements(super::statements::StatementsQuery),
     HasVenue(crate::migration::takeover::HasVenueQuery),
     UnclaimedSeats(super::venues::UnclaimedSeatsQuery),
+    UnmergedRecords(super::venues::UnmergedRecordsQuery),
+    RecordDifferences(super::venues::RecordDifferencesQuery),
     DiscardedChanges(super::discarded::DiscardedChangesQuery),
     IsDiscardedOrder(super::discarded::IsDiscardedOrderQuery),
     HasDiscardedOrders(super::discarded::HasDiscardedOrdersQuery),

@@ -6,6 +6,7 @@ use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::migration::{Conflict, MigrationPhase, MigrationState, SEAT_CLAIMS_MAX, SeatClaim};
 use marquee_ledger::read::Reader;
 use marquee_ledger::rollback::SalesPause;
+use marquee_ledger::unmerged::{RecordDifference, UnmergedRecord};
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_state::catalog::migration::{ChangedRecord, RecordId};
 use serde::{Deserialize, Serialize};
@@ -118,6 +119,51 @@ impl ReadQuery for ConflictsQuery {
             }
         }
         Ok(Some(list))
+    }
+}
+
+/// Lists the cards and renewals that a group changed after the venue was taken over from it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct UnmergedRecordsQuery(pub(crate) u32);
+
+impl ReadQuery for UnmergedRecordsQuery {
+    type Answer = Vec<UnmergedRecord>;
+
+    const READS_MANY: bool = true;
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let MigrationPhase::Yielded(base) = ledger.migration_state(self.0)?.stage else {
+            return Ok(Vec::new());
+        };
+        Ok(ledger.unmerged_records(self.0, base.link.now_ms)?)
+    }
+}
+
+/// Compares the result of an [`UnmergedRecordsQuery`] with the records of the venue's owner.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RecordDifferencesQuery {
+    pub(crate) venue: u32,
+    pub(crate) records: Vec<UnmergedRecord>,
+}
+
+impl ReadQuery for RecordDifferencesQuery {
+    type Answer = Vec<RecordDifference>;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        vec![self.venue]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut differences = Vec::new();
+        // A box office may read only the venue that it lost.
+        for record in self.records.iter().filter(|record| record.venue() == self.venue) {
+            differences.extend(ledger.compare_record(record)?);
+        }
+        Ok(differences)
     }
 }
 

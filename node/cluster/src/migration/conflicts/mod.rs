@@ -2,20 +2,19 @@
 //!
 //! Sales, returns and scans that do not clash with the new owner's are merged. An order that ended with no valid
 //! tickets, no pending payment and no failed or held refund is copied, so that its buyer can still see it. All other
-//! orders wait for an operator's verdict, and wait again if its refund fails.
+//! orders wait for an operator's verdict, and wait again if its refund fails or the new owner rejects its debt.
 //!
 //! Each step is a single idempotent log entry. The request that makes the new owner import (adopt) an order has
 //! one idempotency key per verdict, so a delayed request cannot import an order after the verdict has changed.
 //!
 //! Changes to halls and performances, kills, receipts and reservations are not merged: the new owner's
-//! version wins. They are listed, and the rows are kept until an operator has reviewed them.
+//! version wins. They are listed with the [differing cards](marquee_ledger::unmerged), and the rows are kept until an operator has reviewed them.
 
 mod merge;
+mod purchases;
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::commerce::Purchase;
-use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::migration::{
     Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, HandoverPoint, MergeStep, MigrationAction,
     MigrationPhase, MigrationState, MigrationStep, OrderImport,
@@ -23,21 +22,22 @@ use marquee_ledger::migration::{
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::office::activity::Activity;
 use marquee_ledger::order::Order;
-use marquee_ledger::order_rows::OrderRows;
 use marquee_ledger::plural::counted;
 use marquee_ledger::read::Reader;
 use marquee_ledger::rules::PaymentState;
+use marquee_ledger::unmerged::RecordDifference;
 use marquee_ledger::{ExtendedCommand, OrderId, PerformanceId, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{ChangedRecord, RecordId, RecordKind};
 use marquee_state::directory::{Command, ForcedTakeover, NodeStatus, Placement};
-use marquee_state::levels;
 use marquee_state::machine::{Answer, encode_command};
 use marquee_state::partition::Partition;
 
 use super::{MoveCoordinator, MoveError};
 use crate::queries::orders::OrdersByIdQuery;
-use crate::queries::venues::{VenueManifestQuery, VenueStateQuery};
+use crate::queries::venues::{
+    RecordDifferencesQuery, UnmergedRecordsQuery, VenueManifestQuery, VenueStateQuery,
+};
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of orders fetched from the new owner per query.
@@ -150,9 +150,12 @@ impl ConflictResolver<'_> {
         Ok(open)
     }
 
-    /// Returns whether the new owner lacks local changes to the venue's halls and performances. If so, the
+    /// Returns whether the new owner lacks local changes to the venue's halls, performances or cards. If so, the
     /// rows are kept until an operator has reviewed the changes and triggers their deletion.
     async fn has_unmerged_changes(&self, base: HandoverPoint) -> Result<bool, MoveError> {
+        if !differing_records(self.replica, self.replica.id(), self.venue).await?.is_empty() {
+            return Ok(true);
+        }
         let changed =
             changes_to_review(self.replica, &self.replica.snapshot()?, self.venue, base.link.now_ms)?;
         if changed.is_empty() {
@@ -206,17 +209,12 @@ impl ConflictResolver<'_> {
         match end {
             ConflictOutcome::Left | ConflictOutcome::Same => {}
             ConflictOutcome::Void | ConflictOutcome::Refunded => {
-                // If this fails, the only consequence is that the buyer cannot view the order.
-                if let Err(refusal) = self.send_to_new_owner(entry).await? {
-                    tracing::warn!(order = %order.id, %refusal, "the venue's new owner rejected a void or refunded order; its buyer cannot view it");
+                if !self.copy_closed_order(entry).await? {
+                    return Ok(false);
                 }
             }
-            ConflictOutcome::Kept
-                if order.has_other_orders() && self.replica.group().level() >= levels::CLUSTER_CONTROL =>
-            {
-                if let Err(why) = self.keep_purchase(order.id).await? {
-                    tracing::warn!(order = %order.id, why, "failed to keep an exchange; withdrawing the verdicts on its purchase");
-                    self.withdraw_purchase(order.id, &why).await?;
+            ConflictOutcome::Kept if self.is_sent_whole(order) => {
+                if !self.keep_purchase(order.id).await? {
                     return Ok(false);
                 }
             }
@@ -230,117 +228,6 @@ impl ConflictResolver<'_> {
             }
         }
         self.close(order, end).await
-    }
-
-    /// Has the new owner import the whole purchase of an exchanged order. The inner error is the objection.
-    async fn keep_purchase(&self, id: OrderId) -> Result<Result<(), String>, MoveError> {
-        let (imports, conflicts) = self.read_purchase(id)?;
-        if let Some(refunded) =
-            conflicts.iter().find(|conflict| conflict.verdict == Some(ConflictVerdict::Refund))
-        {
-            return Ok(Err(format!("{} of the same purchase is refunded", refunded.order)));
-        }
-        if let Some(pending) = imports.iter().find(|import| import.order.has_pending_gateway_work()) {
-            return Ok(Err(format!(
-                "a refund of {} is pending; try again once it is paid",
-                pending.order.id
-            )));
-        }
-        // The verdict covers the other new orders, so that none of them can be refunded here after the import.
-        for OrderImport { order, .. } in &imports {
-            if !order.is_closed()
-                && conflicts.iter().any(|conflict| {
-                    conflict.order == order.id && conflict.origin == ConflictCause::Late && conflict.is_open()
-                })
-            {
-                self.apply_local_step(MigrationAction::Judge {
-                    order: order.id,
-                    verdict: ConflictVerdict::Keep,
-                })
-                .await?;
-            }
-        }
-        let (orders, conflicts) = self.read_purchase(id)?;
-        // All orders of the purchase share one idempotency key for each round of verdicts.
-        let body: u128 = conflicts
-            .iter()
-            .filter(|conflict| conflict.origin == ConflictCause::Late)
-            .map(|conflict| u128::from(conflict.verdicts))
-            .sum();
-        let first = orders.first().map_or(id, |import| import.order.id);
-        let key = RequestKey { id: first.0 ^ !IDEMPOTENCY_KEY_SALT ^ body, body };
-        if let Some(result) = self.send_with_record(id, Some(key), &orders).await? {
-            return Ok(result);
-        }
-        let command =
-            ExtendedCommand::AdoptPurchase { venue: self.venue, orders, record: None, rows: Vec::new() };
-        match self.replica.submit_extended(Some(key), command).await {
-            Ok(answer) => Ok(answer.result.map(drop).map_err(|refusal| refusal.to_string())),
-            Err(Failure::TooNew { .. }) => Ok(Err(ExchangeRefusal::NotImportable.to_string())),
-            Err(failure) => Err(failure.into()),
-        }
-    }
-
-    /// Has the new owner import the purchase of the order `id` with its lines, payments and rows. Returns `None` if this ledger
-    /// does not store them or the owner is below feature level 15. The owner must then derive them from the orders.
-    async fn send_with_record(
-        &self,
-        id: OrderId,
-        key: Option<RequestKey>,
-        orders: &[OrderImport],
-    ) -> Result<Option<Result<(), String>>, Failure> {
-        let (record, rows) = self.read_records(id, orders)?;
-        if record.is_none() && rows.iter().all(|rows| *rows == OrderRows::default()) {
-            return Ok(None);
-        }
-        let command =
-            ExtendedCommand::AdoptPurchase { venue: self.venue, orders: orders.to_vec(), record, rows };
-        match self.replica.submit_extended(key, command).await {
-            Ok(answer) => Ok(Some(answer.result.map(drop).map_err(|refusal| refusal.to_string()))),
-            Err(Failure::TooNew { .. }) => Ok(None),
-            Err(failure) => Err(failure),
-        }
-    }
-
-    /// Returns the stored purchase of the order `id`, and the rows of its `orders`.
-    fn read_records(
-        &self,
-        id: OrderId,
-        orders: &[OrderImport],
-    ) -> Result<(Option<Box<Purchase>>, Vec<OrderRows>), Failure> {
-        let snapshot = self.replica.snapshot()?;
-        let ledger = snapshot.ledger()?;
-        let rows =
-            orders.iter().map(|import| ledger.order_rows(import.order.id)).collect::<Result<_, _>>()?;
-        let state = ledger.purchase_state(id)?.filter(|state| state.is_stored);
-        Ok((state.map(|state| Box::new(state.purchase)), rows))
-    }
-
-    async fn withdraw_purchase(&self, id: OrderId, why: &str) -> Result<(), MoveError> {
-        let (_imports, conflicts) = self.read_purchase(id)?;
-        for conflict in conflicts {
-            if conflict.is_open() && conflict.verdict == Some(ConflictVerdict::Keep) {
-                self.apply_local_step(MigrationAction::Withdraw {
-                    order: conflict.order,
-                    why: why.to_owned(),
-                })
-                .await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Returns the orders of an order's purchase, oldest first, and their conflicts.
-    fn read_purchase(&self, id: OrderId) -> Result<(Vec<OrderImport>, Vec<Conflict>), Failure> {
-        let snapshot = self.replica.snapshot()?;
-        let ledger = snapshot.ledger()?;
-        let (mut imports, mut conflicts) = (Vec::new(), Vec::new());
-        for member in ledger.purchase(id)?.into_iter().flat_map(|purchase| purchase.orders) {
-            let (order, layout_version) = order_with_layout(&ledger, member.id)?;
-            conflicts.extend(ledger.conflict(order.id)?);
-            imports.push(OrderImport { order, layout_version, keeps_day: false });
-        }
-        Ok((imports, conflicts))
     }
 
     /// Asks the group that now owns the venue to import an order into its ledger.
@@ -471,6 +358,26 @@ fn list_changes(
         changed.extend(name.map(|name| ChangedRecord { name, hash: 0, label, updated_ms }));
     }
     Ok(changed)
+}
+
+/// Returns the cards and renewals that the group `from` changed after it lost the venue, and that differ at the new owner.
+///
+/// # Errors
+/// If a group does not respond, or the new owner's version cannot compare them.
+pub async fn differing_records(
+    replica: &Replica,
+    from: GroupId,
+    venue: u32,
+) -> Result<Vec<RecordDifference>, Failure> {
+    let context = replica.context();
+    let records = match context.query_extended(from, Partition::Here, UnmergedRecordsQuery(venue)).await {
+        Err(Failure::TooNew { .. }) => Vec::new(),
+        result => result?,
+    };
+    if records.is_empty() {
+        return Ok(Vec::new());
+    }
+    context.query_extended(from, Partition::Venue(venue), RecordDifferencesQuery { venue, records }).await
 }
 
 /// Filters `changed` to the entities that are missing or different at the new owner.
