@@ -101,6 +101,30 @@ pub async fn resolve_change(
     adopts: bool,
     partners: Vec<ChangeId>,
 ) -> Result<Resolution, Problem> {
+    resolve(replica, operator, id, adopts.then_some(DiscardedCommand::Adopt(id)), partners).await
+}
+
+/// Like [`resolve_change`] for an adoption, but refunds the purchase's orders whose seats are taken.
+///
+/// # Errors
+/// See [`resolve_change`].
+#[compile_once]
+pub async fn adopt_available(
+    replica: &Replica,
+    operator: AccountId,
+    id: ChangeId,
+) -> Result<Resolution, Problem> {
+    resolve(replica, operator, id, Some(DiscardedCommand::AdoptAvailable(id)), Vec::new()).await
+}
+
+/// Dismisses the change if `adoption` is `None`.
+async fn resolve(
+    replica: &Replica,
+    operator: AccountId,
+    id: ChangeId,
+    adoption: Option<DiscardedCommand>,
+    partners: Vec<ChangeId>,
+) -> Result<Resolution, Problem> {
     let mut change = fetch_change(replica, id).await?;
     if erase_deleted_accounts(replica, &change).await? {
         change = fetch_change(replica, id).await?;
@@ -108,7 +132,7 @@ pub async fn resolve_change(
     let close = DiscardedCommand::Close(id);
     let (outcome, command) = if change.differences.is_empty() {
         ("explained", close)
-    } else if !adopts {
+    } else if adoption.is_none() {
         // The e-mails go first, because the change has the only copy of their recipients.
         if replica.context().queues_email() {
             queue_messages(replica, dismissal_emails(&change)).await?;
@@ -117,13 +141,16 @@ pub async fn resolve_change(
     } else if change.differences.contains(&Difference::UnreadableLog) {
         let reason = "the archive was unreadable or ended early; restore again, or dismiss this entry to accept the loss";
         return Ok(Resolution { outcome: "not_adopted", reason: Some(reason.to_owned()) });
+    } else if change.record.is_some() {
+        let reason = "staff must repeat this change; dismiss it afterward";
+        return Ok(Resolution { outcome: "not_adopted", reason: Some(reason.to_owned()) });
     } else if change.cancellation.is_some() {
         if let Some(reason) = cancel_performance(replica, operator, change).await? {
             return Ok(Resolution { outcome: "not_adopted", reason: Some(reason) });
         }
         ("adopted", close)
-    } else if partners.is_empty() {
-        ("adopted", DiscardedCommand::Adopt(id))
+    } else if let Some(command) = adoption.filter(|_command| partners.is_empty()) {
+        ("adopted", command)
     } else {
         for &partner in &partners {
             erase_deleted_accounts(replica, &fetch_change(replica, partner).await?).await?;

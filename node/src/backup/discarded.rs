@@ -4,17 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use bytes::Bytes;
 use marquee_cluster::placement_check::GroupHoldings;
 use marquee_ledger::discarded::{DiscardedChange, DiscardedCommand};
 use marquee_ledger::documents::DocumentNumber;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{AccountId, ExtendedCommand, FatalError, PerformanceId};
 use marquee_replication::{GroupId, OfflineEntry, Restoration, StorageKey, StoreOptions};
+use marquee_state::accounts;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::keys::random_bytes;
 use marquee_state::machine::LogCommand;
-use marquee_state::{accounts, levels};
 use redb::ReadTransaction;
 
 use super::BackupPreamble;
@@ -43,7 +42,9 @@ pub(super) struct RestoredState<'r> {
 #[derive(Default)]
 pub(super) struct DiscardedChanges {
     /// The commands that record the changes, for each restored group.
-    commands: BTreeMap<GroupId, Vec<Bytes>>,
+    commands: BTreeMap<GroupId, Vec<LogCommand>>,
+    /// The number of changed purchases and performances.
+    adoptable: usize,
     /// Documents cannot be adopted, because a rollback starts a new series.
     documents: BTreeSet<DocumentNumber>,
 }
@@ -67,7 +68,7 @@ impl DiscardedChanges {
                 (Self::default(), restored_venues(restored)?)
             }
         };
-        let count: usize = changes.commands.values().map(Vec::len).sum();
+        let count = changes.adoptable;
         if count > 0 {
             report(&format!(
                 "Bookings and performances that changed after the restore point: {count}. \
@@ -97,7 +98,7 @@ impl DiscardedChanges {
 
     fn push(&mut self, group: GroupId, change: DiscardedChange) {
         let command = ExtendedCommand::Discarded(DiscardedCommand::Record(Box::new(change)));
-        self.commands.entry(group).or_default().push(LogCommand::Extended(None, command.into()).encode());
+        self.commands.entry(group).or_default().push(LogCommand::Extended(None, command.into()));
     }
 
     /// Appends a group's commands to its log, which must end with `rollback`. Raising the level strands no replica,
@@ -108,11 +109,11 @@ impl DiscardedChanges {
         group: GroupId,
         rollback: &OfflineEntry,
     ) -> Result<(), RestoreBackupError> {
-        let (now_ms, level) = (rollback.now_ms, rollback.level.max(levels::TRANSACTIONS));
-        for commands in
-            self.commands.get(&group).into_iter().flat_map(|commands| commands.chunks(ENTRY_CHANGES_MAX))
-        {
-            restoration.append_entry(group, &OfflineEntry { now_ms, level, commands: commands.to_vec() })?;
+        let Some(commands) = self.commands.get(&group) else { return Ok(()) };
+        let level = commands.iter().map(LogCommand::level).fold(rollback.level, Ord::max);
+        for chunk in commands.chunks(ENTRY_CHANGES_MAX) {
+            let commands = chunk.iter().map(LogCommand::encode).collect();
+            restoration.append_entry(group, &OfflineEntry { now_ms: rollback.now_ms, level, commands })?;
         }
         Ok(())
     }
@@ -148,6 +149,7 @@ impl DiscardedChanges {
         unknown.retain(|(group, venue)| !complete.contains(final_owners.get(venue).unwrap_or(group)));
         for group in groups {
             let final_ledger = Reader::open(&final_state, &group.table_prefix())?;
+            let mut venues = BTreeSet::new();
             for performance in final_ledger.performances(None, usize::MAX)? {
                 // Requests about a venue that the directory lacks go to the directory's group.
                 let [final_owner, owner] = [&final_owners, &owners]
@@ -161,6 +163,15 @@ impl DiscardedChanges {
                 for mut change in final_ledger.changes_missing_from(&ledger, performance)? {
                     change.unlink_accounts(|account| lacks_account(&state, restored.groups, account))?;
                     changes.push(owner, change);
+                    changes.adoptable += 1;
+                }
+                if venues.insert(performance.partition()) {
+                    let since_ms = restored.positions.time_ms(owner);
+                    for record in final_ledger.unmerged_records(performance.partition(), since_ms)? {
+                        if ledger.compare_record(&record)?.is_some() {
+                            changes.push(owner, record.into());
+                        }
+                    }
                 }
                 changes.documents.extend(missing_documents(&final_ledger, &ledger, performance)?);
             }

@@ -299,5 +299,11 @@ fn format_table(changes: &[ListedChange]) -> String {
             state.unwrap_or_default(),
         ]);
     }
-    table.render()
+    let mut text = table.render();
+    for ListedChange { change, .. } in changes {
+        if let Some(description) = &change.description {
+            text.push_str(&format!("{}: {description}\n", change.id));
+        }
+    }
+    text
 }

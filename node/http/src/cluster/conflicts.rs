@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use axum::extract::State;
-use marquee_cluster::migration::conflicts::unmerged_changes;
+use marquee_cluster::migration::conflicts::{differing_records, unmerged_changes};
 use marquee_cluster::queries::venues::{
     ConflictList, ConflictsQuery, SeatOwnersQuery, VenueManifestQuery, order_seats,
 };
@@ -14,6 +14,7 @@ use marquee_ledger::migration::{
 };
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::Order;
+use marquee_ledger::unmerged::RecordDifference;
 use marquee_ledger::{HallId, OrderId, PerformanceId, Request, VenueId};
 use marquee_services::cluster::{LEADER_TIMEOUT, describe_takeover};
 use marquee_state::catalog::migration::{self, ChangedRecord, RecordId, RecordKind};
@@ -30,6 +31,7 @@ use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, Json, Query};
 use crate::problem::Problem;
 use crate::selling::bookings::body::order_status_name;
+use crate::selling::discarded::describe_difference;
 use crate::{App, kinds, routes};
 
 /// Default number of orders listed.
@@ -53,7 +55,7 @@ pub(super) struct VerdictForm {
     /// `refund`, `keep` or `leave`.
     /// `refund` cancels the tickets and refunds the buyer. `keep` imports the order into the venue's new
     /// group, if its seats are available there. `leave` keeps the new group's version of an order that it
-    /// already had.
+    /// already had. It also closes an order whose debt the new group rejected, once you have repaid the buyer.
     verdict: VerdictName,
 }
 
@@ -100,6 +102,12 @@ pub(super) async fn read_conflicts(
         .clamp(*CONFLICTS_LIMIT_RANGE.start(), *CONFLICTS_LIMIT_RANGE.end());
     let listed = context.query(seizure.from, ConflictsQuery { venue, after, limit });
     let listed = tokio::time::timeout(LEADER_TIMEOUT, listed).await.ok().and_then(Result::ok).flatten();
+    // Without the cards, the list would invite the operator to dismiss changes that nobody has seen.
+    let records = if listed.is_some() {
+        differing_records(&app.replica, seizure.from, venue).await?
+    } else {
+        Vec::new()
+    };
     let conflicts = listed.iter().flat_map(|list| &list.conflicts);
     let asked = conflicts.map(|(_conflict, order)| (order.performance, order_seats(order))).collect();
     let owners = context.query(placement.group, SeatOwnersQuery(asked));
@@ -110,13 +118,15 @@ pub(super) async fn read_conflicts(
     );
     let owners = owners.ok().and_then(Result::ok).unwrap_or_default();
     let items = items.ok().and_then(Result::ok).unwrap_or_default();
-    Ok(axum::Json(render_conflicts(&app, placement, listed, &owners, &items)))
+    let mut body = render_conflicts(&app, placement, listed, &owners, &items);
+    body.changes.extend(records.iter().filter_map(render_record));
+    Ok(axum::Json(body))
 }
 
 /// Mark a venue's conflicts as resolved
 ///
 /// After all order conflicts are resolved, the box office still retains the venue's data if it also changed
-/// halls or performances. This call discards that data, and the version in the venue's new group prevails. If
+/// halls, performances or cards. This call discards that data, and the version in the venue's new group prevails. If
 /// the box office was permanently removed, its unreplicated sales are written off.
 #[utoipa::path(
     post, operation_id = "settle", path = routes::VENUE_SETTLEMENT.path, tag = "cluster",
@@ -229,6 +239,18 @@ fn render_catalog_change(item: &ChangedRecord) -> CatalogChange {
         name: item.label.clone(),
         updated_at: format_timestamp(item.updated_ms),
     }
+}
+
+fn render_record(difference: &RecordDifference) -> Option<CatalogChange> {
+    let (kind, id, updated_ms) = match difference {
+        RecordDifference::Card(lost, _current) => ("card", lost.id.to_string(), lost.changes.last()?.at_ms),
+        RecordDifference::Subscribers(package, subscribers) => {
+            ("package", package.to_string(), subscribers.iter().map(|(_name, at_ms)| *at_ms).max()?)
+        }
+        _ => return None,
+    };
+    let name = describe_difference(difference);
+    Some(CatalogChange { kind: kind.to_owned(), id, name, updated_at: format_timestamp(updated_ms) })
 }
 
 pub(super) fn render_conflict(

@@ -31,12 +31,12 @@ pub struct ConflictsBody {
 #[serde(default)]
 #[schema(as = CatalogChange)]
 pub struct CatalogChange {
-    /// `venue`, `hall` or `performance`.
+    /// `venue`, `hall`, `performance`, `card` or `package`.
     #[schema(example = "performance")]
     pub kind: String,
     /// Id of the item.
     pub id: String,
-    /// Name of the item; empty for a performance.
+    /// Name of the item; empty for a performance. For a card or package, the difference in English.
     pub name: String,
     /// The time of the change.
     pub updated_at: String,

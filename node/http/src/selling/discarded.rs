@@ -2,8 +2,10 @@
 
 use axum::extract::State;
 use marquee_ledger::discarded::{ChangeId, ChangeSummary, Difference, PARTNERS_MAX};
-use marquee_ledger::{OrderId, PerformanceId};
-use marquee_services::discarded::{list_changes, resolve_change};
+use marquee_ledger::ids::CardId;
+use marquee_ledger::unmerged::{CardChange, CardVersion, RecordDifference, UnmergedRecord};
+use marquee_ledger::{OrderId, PackageId, PerformanceId};
+use marquee_services::discarded::{adopt_available, list_changes, resolve_change};
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -33,20 +35,21 @@ pub struct DiscardedChangesBody {
     pub next_cursor: Option<String>,
 }
 
-/// A purchase or performance that changed after the restore point.
+/// A purchase, performance, card or series that changed after the restore point.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DiscardedChange)]
 #[non_exhaustive]
 pub struct DiscardedChangeBody {
-    /// The id of the purchase's first order, or of the canceled performance.
+    /// The id of the purchase's first order, the canceled performance, the card or the series.
     pub id: String,
-    /// The canceled performance, or that of the purchase's latest order. Empty for `unreadable_log`.
+    /// The canceled performance, or that of the purchase's latest order. Empty for other changes.
     pub performance_id: String,
-    /// The purchase's orders, of which each exchange adds one. Empty for a performance.
+    /// The purchase's orders, of which each exchange adds one. Empty for other changes.
     #[schema(value_type = Vec<String>)]
     pub order_ids: Vec<OrderId>,
-    /// The parts that the ledger lacks: `order`, `payment` (also a cancellation or refund), `transfer`, `scan` or
-    /// `canceled_performance`. Empty if the change is explained, for example by a rebooking. `unreadable_log` stands
+    /// The parts that the ledger lacks: `order`, `payment` (also a cancellation or refund), `transfer`, `scan`,
+    /// `contact`, `canceled_performance`, `card` or `subscriber_contact`.
+    /// Empty if the change is explained, for example by a rebooking. `unreadable_log` stands
     /// for all changes of a venue, if the restore could not read them.
     pub differences: Vec<String>,
     /// The number of valid tickets that the purchase has now.
@@ -55,6 +58,10 @@ pub struct DiscardedChangeBody {
     pub tickets_discarded: u64,
     /// Its payments minus its refunds in the discarded history; null for a performance.
     pub paid: Option<MoneyBody>,
+    /// For `card` and `subscriber_contact`, the difference in English; otherwise null. These changes cannot be adopted:
+    /// staff repeat them, and you then dismiss them.
+    #[serde(default)]
+    pub description: Option<String>,
 }
 
 /// The result of a decision on a discarded change.
@@ -82,6 +89,9 @@ pub(super) struct DiscardedChangesParams {
 pub(super) enum DiscardedChangeAction {
     /// Apply the change to the restored ledger.
     Adopt,
+    /// Like `adopt`, but cancel and refund each order whose seats are taken, unless it is an exchange. Ignores
+    /// `together_with`.
+    AdoptAvailable,
     /// Keep the restored state.
     Dismiss,
 }
@@ -104,7 +114,7 @@ pub(super) struct DiscardedChangeForm {
 
 /// List the changes that a restore discarded
 ///
-/// Lists the purchases and canceled performances that the archive has and the restored state lacked. A reconciliation is
+/// Lists the purchases, canceled performances and changes to cards that the archive has and the restored state lacked. A reconciliation is
 /// complete only when this list is empty.
 #[utoipa::path(
     get, operation_id = "list_discarded_changes", path = routes::PAYMENTS_DISCARDED.path, tag = "cluster", params(DiscardedChangesParams),
@@ -150,27 +160,70 @@ pub(super) async fn resolve_discarded_change(
     let id = parse_id(&form.change).ok_or_else(|| Problem::not_found("discarded change"))?;
     let partners: Option<Vec<ChangeId>> = form.together_with.iter().map(|text| parse_id(text)).collect();
     let partners = partners.ok_or_else(|| Problem::not_found("discarded change"))?;
-    let resolution =
-        resolve_change(&app.replica, operator, id, form.action == DiscardedChangeAction::Adopt, partners)
-            .await?;
+    let resolution = match form.action {
+        DiscardedChangeAction::Adopt => resolve_change(&app.replica, operator, id, true, partners).await?,
+        DiscardedChangeAction::AdoptAvailable => adopt_available(&app.replica, operator, id).await?,
+        DiscardedChangeAction::Dismiss => resolve_change(&app.replica, operator, id, false, partners).await?,
+    };
     tracing::info!(account = %operator, change = %form.change, ?resolution, "operator decided on a discarded change");
     Ok(axum::Json(ChangeResolutionBody { outcome: resolution.outcome.to_owned(), reason: resolution.reason }))
 }
 
+/// Describes a card or a series' subscribers to the operator, whose staff must repeat the lost changes.
+pub(crate) fn describe_difference(difference: &RecordDifference) -> String {
+    match difference {
+        RecordDifference::Card(lost, current) => format!(
+            "Lost version: {}. Current version: {}.",
+            describe_card(lost),
+            current.as_ref().map_or_else(|| "none".to_owned(), describe_card)
+        ),
+        RecordDifference::Subscribers(_package, subscribers) => {
+            let names: Vec<String> = subscribers.iter().map(|(name, _at_ms)| format!("{name:?}")).collect();
+            format!("Corrected contact details are missing for: {}.", names.join(", "))
+        }
+        _ => String::new(),
+    }
+}
+
+fn describe_card(card: &CardVersion) -> String {
+    let mut changes: Vec<String> = Vec::new();
+    for CardChange { event, amount, .. } in &card.changes {
+        let name = event.name().replace('_', " ");
+        changes.push(if *amount == 0 {
+            name
+        } else {
+            format!("{name} {}", MoneyBody::new(*amount, card.balance.currency))
+        });
+    }
+    format!(
+        "{} ending in {}, balance {} ({})",
+        if card.is_blocked { "blocked card" } else { "card" },
+        card.suffix.escape_debug(),
+        MoneyBody::new(card.balance.amount, card.balance.currency),
+        if changes.is_empty() { "unchanged".to_owned() } else { changes.join(", ") }
+    )
+}
+
 fn parse_id(text: &str) -> Option<ChangeId> {
-    let purchase = text.parse::<OrderId>().ok().map(ChangeId::from);
-    purchase.or_else(|| text.parse::<PerformanceId>().ok().map(ChangeId::from))
+    let purchase = text.parse::<OrderId>().map(ChangeId::from);
+    let id = purchase
+        .or_else(|_error| text.parse::<PerformanceId>().map(ChangeId::from))
+        .or_else(|_error| text.parse::<CardId>().map(ChangeId::from))
+        .or_else(|_error| text.parse::<PackageId>().map(ChangeId::from));
+    id.ok()
 }
 
 fn format_id(change: &ChangeSummary) -> String {
     let first_order = change.orders.iter().find(|order| ChangeId::from(**order) == change.id);
-    first_order.map_or_else(|| change.performance.to_string(), ToString::to_string)
+    let record = change.record.as_ref().map(UnmergedRecord::id);
+    record.or_else(|| first_order.map(ToString::to_string)).unwrap_or_else(|| change.performance.to_string())
 }
 
 fn render_change(change: &ChangeSummary) -> DiscardedChangeBody {
     DiscardedChangeBody {
         id: format_id(change),
-        performance_id: if change.differences.contains(&Difference::UnreadableLog) {
+        performance_id: if change.differences.contains(&Difference::UnreadableLog) || change.record.is_some()
+        {
             String::new()
         } else {
             change.performance.to_string()
@@ -180,5 +233,6 @@ fn render_change(change: &ChangeSummary) -> DiscardedChangeBody {
         tickets_now: change.tickets_now,
         tickets_discarded: change.tickets_discarded,
         paid: change.paid.map(|paid| MoneyBody::new(paid.amount, paid.currency)),
+        description: change.record_difference.as_ref().map(describe_difference),
     }
 }
