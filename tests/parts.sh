@@ -11,9 +11,10 @@ part_all() {
 }
 
 part_rust() {
-  needs rust npm_packages build || return
+  needs rust npm_packages stripe postfix build || return
   beside when_idle check "Rust tests: computing lane" rust computing "${slow_tests[@]/#/--skip=}"
   check "Rust tests: waiting lane" waiting_rust
+  check "e-mail through Postfix" postfix_mail
 }
 
 part_browser() {
@@ -141,10 +142,22 @@ rust() {
 }
 
 # The node tests log the API responses that they receive, so that these can be validated against the OpenAPI document.
+# A test of the Stripe adapter logs its requests likewise.
 responses="$PWD/tests/output/responses"
+stripe_log="$PWD/tests/output/stripe-requests.json"
 waiting_rust() {
-  rm -rf "$responses" && MARQUEE_RESPONSE_LOG="$responses" rust waiting "${slow_tests[@]/#/--skip=}" &&
-    step "API responses match the OpenAPI document" node tests/browser/src/check-responses.js "$responses"
+  rm -rf "$responses" "$stripe_log" &&
+    MARQUEE_RESPONSE_LOG="$responses" MARQUEE_STRIPE_LOG="$stripe_log" rust waiting "${slow_tests[@]/#/--skip=}" &&
+    step "API responses match the OpenAPI document" node tests/browser/src/check-responses.js "$responses" &&
+    step "requests to Stripe match its SDK" tests/counterparts/stripe_requests.py "$stripe_log"
+}
+
+postfix_mail() {
+  if ((EUID == 0)) && unshare --mount --net --pid --fork --mount-proc mount -t overlay overlay -o lowerdir=/etc:/usr /mnt 2>/dev/null; then
+    PYTHONPATH=simulations/speed "$tools/dkim/bin/python" tests/counterparts/mail.py "$bin/marquee"
+  else
+    skip "needs root, namespaces and overlay mounts"
+  fi
 }
 
 browser() {
