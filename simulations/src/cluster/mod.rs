@@ -55,6 +55,7 @@ pub mod pipeline_faults;
 pub mod plan;
 pub mod recovery;
 pub mod script;
+mod season;
 pub mod self_repair;
 pub mod sim_node;
 pub mod situation;

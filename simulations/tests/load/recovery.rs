@@ -9,6 +9,7 @@ fn buyers_hold_what_they_paid_for_after_a_restore_or_recover() {
     for (output, rollbacks) in outputs.iter().zip([1, 2, 1]) {
         assert!(output.contains(&format!(" {rollbacks} rollbacks")), "{output}");
     }
+    assert!(!outputs[0].contains(" 0 adopted purchases"), "{}", outputs[0]);
 }
 
 /// The two seeds run two restores of one backup, and a promotion.

@@ -4,6 +4,7 @@
 //! Three nodes are in regions, and the fourth is a box office with a solo group. One venue is in the solo
 //! group and has a branch in a region. The other venue is in a region and has a branch at the box office.
 //! Branches and takeovers are handled by the production workers, and random runs have self-repair turned on.
+//! A run with a promotion also sells a [season](super::season) at the box office's venue.
 //!
 //! | Module | Contents |
 //! |---|---|
@@ -30,6 +31,7 @@ pub(super) mod staff;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use marquee_ledger::migration::MigrationPhase;
 use marquee_ledger::office::allotment::{AllotmentCommand, AllotmentSeats, Branch, BranchCommand, SeatShare};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{HallId, OfficeId, PerformanceId, TillId};
@@ -46,6 +48,7 @@ use self::staff::{RecallPolicy, Staff};
 use super::admin::{AdminClient, OperatorAction, START_MS};
 use super::auditor::PerformanceSpec;
 use super::convergence;
+use super::season::Season;
 use super::trace::note;
 use super::world::{CONVERGENCE_TIMEOUT_MS, World};
 #[doc(hidden)]
@@ -125,6 +128,14 @@ pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario) -> 
         ScenarioVariant::Seizures => RecallPolicy::AcceptsLoss,
         ScenarioVariant::Moves | ScenarioVariant::Promotion => RecallPolicy::Waits,
     });
+    if ScenarioVariant::from_seed(seed) == ScenarioVariant::Promotion {
+        let season = run.open_season()?;
+        for (till, side) in season.tills().into_iter().zip([PartitionSide::BoxOffice, PartitionSide::Region])
+        {
+            let clerk = run.new_staff_member("season clerk", run.houses[0], side);
+            run.world.outside.spawn(season.clone().run_clerk(clerk.visitor, till));
+        }
+    }
     if scenario.has_after_sales {
         for number in 0..after_sales::WORKLOADS {
             let director = run.world.new_admin_client();
@@ -196,6 +207,7 @@ struct ScenarioRun<'w> {
     books: Arc<Mutex<OfficeRecords>>,
     ambush: CrashInjector,
     finished: after_sales::FinishedRecords,
+    season: Option<Season>,
 }
 
 impl<'w> ScenarioRun<'w> {
@@ -205,19 +217,26 @@ impl<'w> ScenarioRun<'w> {
         let books = Arc::new(Mutex::new(OfficeRecords::new(world.auditor.clone())));
         let ambush =
             CrashInjector::new(houses, first_crash_per_mille, world.dice.fork(7), world.trace.clone());
-        Some(Self { world, houses, books, ambush, finished: Arc::default() })
+        Some(Self { world, houses, books, ambush, finished: Arc::default(), season: None })
+    }
+
+    fn open_season(&mut self) -> Option<Season> {
+        let admin = self.world.new_admin_client();
+        self.season = Some(self.world.wait_for(Season::open(admin, self.houses[0].venue()))?);
+        self.season.clone()
     }
 
     /// Cleans up and runs the final audit.
     fn finish(mut self) {
         self.clean_up();
-        let Self { world, houses, books, ambush, finished } = self;
+        let Self { world, houses, books, ambush, finished, season } = self;
         let crashed_in = ambush.finish();
         convergence::converge_and_check(world);
         let (mut books, finished) = (books.lock(), finished.lock());
         if world.auditor.violations().is_empty() {
             audit::check_ledgers(world, houses, &mut books);
             audit::check_after_sales(world, houses[1], &finished);
+            books.season_refunds = season.map_or(0, |season| season.audit(world));
         }
         world.office_stats = Some(books.stats(crashed_in, &finished));
     }
@@ -300,6 +319,7 @@ impl<'w> ScenarioRun<'w> {
         self.world.public.stage.is_closing.store(true, Ordering::Relaxed);
         let until_ms = self.world.now_ms + CONVERGENCE_TIMEOUT_MS;
         while self.run_until(self.world.now_ms + CLEANUP_INTERVAL_MS) {
+            self.review_cards();
             let Some(left) = cleanup::start_pending_tasks(self.world, self.houses) else { return };
             if self.world.now_ms >= until_ms {
                 self.world
@@ -307,6 +327,20 @@ impl<'w> ScenarioRun<'w> {
                     .record_violation(format!("cleanup timed out after {CONVERGENCE_TIMEOUT_MS} ms: {left}"));
             }
         }
+    }
+
+    /// Reads the list of differing cards, as the operator does before the box office deletes the venue.
+    fn review_cards(&self) -> Option<()> {
+        let season = self.season.as_ref()?;
+        let owner = season.leader(self.world)?.snapshot().ok()?;
+        let current = owner.ledger().ok()?;
+        read_ledger(&self.world.leaders().get(&BOX_OFFICE_GROUP)?.replica, |lost| {
+            let MigrationPhase::Yielded(base) = lost.migration_state(season.venue)?.stage else {
+                return Ok(());
+            };
+            season.review_cards(lost, &current, base.link.now_ms)
+        })
+        .ok()
     }
 
     /// Runs until `until_ms`. Returns `false` as soon as there is a violation.

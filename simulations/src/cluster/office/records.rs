@@ -20,7 +20,7 @@ use crate::cluster::auditor::Auditor;
 /// Counts of what happened at the offices during a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OfficeStats {
-    counts: [(usize, &'static str); 9],
+    counts: [(usize, &'static str); 10],
     /// Number of actions that the after-sales workloads completed, by name.
     after_sales: BTreeMap<&'static str, u32>,
     crashed_in: BTreeSet<AllotmentStep>,
@@ -44,6 +44,8 @@ pub(super) struct OfficeRecords {
     pub(super) conflicts: BTreeMap<OrderId, Conflict>,
     /// Branch sales that conflict with their venue's ledger, as listed at the end of the run.
     pub(super) clashes: BTreeSet<OrderId>,
+    /// Number of the season's orders that were refunded because of a clash.
+    pub(super) season_refunds: usize,
 }
 
 /// An acknowledged sale.
@@ -91,6 +93,7 @@ impl OfficeRecords {
             copied_upto: u64::MAX,
             conflicts,
             clashes,
+            season_refunds: 0,
         }
     }
 
@@ -201,6 +204,7 @@ impl OfficeRecords {
             (self.conflicts.len(), "conflicts"),
             (self.clashes.len(), "clashes"),
             (admissions().filter(|times| *times > 1).count(), "admitted on both sides of a promotion"),
+            (self.season_refunds, "season refunds"),
         ];
         let mut after_sales = BTreeMap::<&'static str, u32>::new();
         for (action, count) in workloads.iter().flat_map(|records| &records.counts) {

@@ -17,6 +17,7 @@ use super::{BOX_OFFICE, PartitionSide, REGIONAL_NODES, ScenarioRun, VenueWithBra
 use crate::cluster::admin::OperatorAction;
 use crate::cluster::convergence;
 use crate::cluster::frontend::RequestError;
+use crate::cluster::season::Task;
 use crate::cluster::waits::STEP_TIMEOUT_MS;
 use crate::cluster::world::World;
 
@@ -72,6 +73,41 @@ pub(in crate::cluster) fn sell_on_both_sides_of_promotion(world: &mut World) -> 
     })?;
     for till in &venue.tills()[..2] {
         run.sell(venue, *till, Selection::Seats(vec![(0, 0)]))?;
+    }
+    run.finish();
+    Some(())
+}
+
+/// A disconnected box office sells baskets, a renewal and a ticket for a gift card, and blocks another card. Its promoted
+/// replica accepts the same gift card for a seat of one basket.
+pub(in crate::cluster) fn merge_a_season(world: &mut World) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, 0)?;
+    let (venue, heir) = (run.houses[0], run.heir());
+    let season = run.open_season()?;
+    run.wait_until("the replicas catch up", convergence::have_same_index)?;
+    run.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
+    run.promote(heir);
+    run.wait_until("the replica is promoted", |world| {
+        world.directory_view().is_some_and(|view| view.group_of_venue(venue.venue()) == GroupId(heir.0))
+    })?;
+    let [at_box_office, in_region] = season.tills();
+    let offline = [
+        Task::Basket(0),
+        Task::Series(1),
+        Task::Renew(0),
+        Task::Ticket(0, 2),
+        Task::Ticket(1, 2),
+        Task::Block(1),
+    ];
+    let offline = offline.map(|task| (at_box_office, PartitionSide::BoxOffice, task));
+    for (till, side, task) in
+        offline.into_iter().chain([(in_region, PartitionSide::Region, Task::Ticket(2, 1))])
+    {
+        let (mut clerk, season) = (run.new_staff_member("season clerk", venue, side), season.clone());
+        run.wait_for_staff(async move {
+            season.perform(&mut clerk.visitor, till, task).await;
+            clerk
+        })?;
     }
     run.finish();
     Some(())

@@ -9,6 +9,8 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use bytes::Bytes;
+use marquee_ledger::FatalError;
+use marquee_ledger::read::Reader;
 use marquee_ledger::rollback::RollbackCause;
 use marquee_node::backup::steps::{self, CopyInfo, Selector, SnapshotOpener};
 use marquee_node::cluster::context::NodeContext;
@@ -126,19 +128,39 @@ impl Backup {
         }
     }
 
+    /// Passes a group's ledger and the time of its last entry to `read`.
+    pub(super) fn read_ledger(
+        &self,
+        group: GroupId,
+        read: impl FnOnce(&Reader<'_>, u64) -> Result<(), FatalError>,
+    ) -> anyhow::Result<()> {
+        let rows = &self.groups[&group];
+        edit_disks(&mut DiskContents::default(), self.node, |log, state, options| {
+            let restoration = Restoration::begin_with(log, state, options)?;
+            self.restore_rows(&restoration, group)?;
+            let state = restoration.snapshot()?;
+            Ok(read(&Reader::open(&state, &group.table_prefix())?, rows.info.last_entry_ms)?)
+        })
+    }
+
+    fn restore_rows(&self, restoration: &Restoration, group: GroupId) -> anyhow::Result<()> {
+        let rows = &self.groups[&group];
+        let mut restored = restoration.restore_group(rows.header.clone(), steps::new_machine(group))?;
+        for chunk in &rows.chunks {
+            restored.write_chunk(chunk.clone())?;
+        }
+        restored.finish(self.node, 0)?;
+        Ok(())
+    }
+
     /// Restores the backup onto new disks, and returns them with the number of venue moves that were resolved.
     /// `skips_checks` injects a bug.
     pub(super) fn restore(&self, now_ms: u64, skips_checks: bool) -> anyhow::Result<(DiskContents, usize)> {
         let (mut disks, mut resolved) = (DiskContents::default(), 0);
         edit_disks(&mut disks, self.node, |log, state, options| {
             let restoration = Restoration::begin_with(log, state, options)?;
-            for (group, rows) in &self.groups {
-                let mut restored =
-                    restoration.restore_group(rows.header.clone(), steps::new_machine(*group))?;
-                for chunk in &rows.chunks {
-                    restored.write_chunk(chunk.clone())?;
-                }
-                restored.finish(self.node, 0)?;
+            for group in self.groups.keys() {
+                self.restore_rows(&restoration, *group)?;
             }
             if !skips_checks {
                 resolved = steps::resolve_restored_moves(&restoration, &self.groups)?.len();

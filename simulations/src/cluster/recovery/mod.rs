@@ -9,6 +9,9 @@
 //! One scripted buyer returns tickets of the same order just before and after each rollback, so two refunds have
 //! the same number unless a reconciliation comes between them.
 //!
+//! A run with one restore also sells a [season](super::season) at a third venue, and adopts its lost purchases. The leader's
+//! last state stands in for the archive.
+//!
 //! | Module | Contents |
 //! |---|---|
 //! | `plan` | Faults, moves, backups and the seed's disaster |
@@ -36,6 +39,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use marquee_ledger::discarded::DiscardedChange;
 use marquee_ledger::{HallId, Order, OrderId, PerformanceId, Request};
 use marquee_node::replica::Replica;
 use marquee_replication::{GroupId, NodeId};
@@ -54,11 +58,14 @@ use super::frontend::ClientRequest;
 use super::gateway::RefundRules;
 use super::journal::VenueJournal;
 use super::office::staff;
+use super::season::{self, Season};
 use super::trace::note;
 use super::world::World;
 
 const BOX_OFFICE: NodeId = NodeId(4);
 const BOX_OFFICE_GROUP: GroupId = GroupId(BOX_OFFICE.0);
+/// The group of the season's venue.
+const SEASON_GROUP: GroupId = GroupId(3);
 /// Price of every seat, in minor units.
 const PRICE: i64 = 1_250;
 /// The tickets that the scripted buyer returns in the first, second and third history. The amounts differ, so the
@@ -94,14 +101,18 @@ pub struct RecoveryStats {
     rollbacks: usize,
     resolved_moves: usize,
     lost_bookings: usize,
+    adopted_purchases: usize,
+    season_refunds: usize,
 }
 
 impl fmt::Display for RecoveryStats {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { backups, rollbacks, resolved_moves, lost_bookings } = self;
+        let Self { backups, rollbacks, resolved_moves, lost_bookings, adopted_purchases, season_refunds } =
+            self;
         write!(
             f,
-            "{backups} backups, {rollbacks} rollbacks, {resolved_moves} resolved moves, {lost_bookings} lost bookings"
+            "{backups} backups, {rollbacks} rollbacks, {resolved_moves} resolved moves, {lost_bookings} lost bookings, \
+             {adopted_purchases} adopted purchases, {season_refunds} season refunds"
         )
     }
 }
@@ -136,6 +147,7 @@ fn run_steps(
             records,
             backups,
             exchanges: Exchanges::default(),
+            season: None,
             rebooks_per_mille: 700,
             stats: &mut stats,
         })
@@ -183,6 +195,7 @@ struct RecoveryRun<'r> {
     records: Arc<Mutex<CustomerRecords>>,
     backups: Backups,
     exchanges: Exchanges,
+    season: Option<Season>,
     /// The share of lost payments that the operator tries to rebook instead of refunding them.
     rebooks_per_mille: u64,
     stats: &'r mut RecoveryStats,
@@ -193,6 +206,9 @@ impl RecoveryRun<'_> {
         let disaster = Disaster::from_seed(seed, self.scenario);
         let order = self.buy_scripted_order()?;
         self.prepare_exchanges()?;
+        if disaster == Disaster::Restore && self.scenario.bug.is_none() {
+            self.open_season()?;
+        }
         self.take_backup()?;
         self.spawn_shoppers();
         self.run_fault_phase(seed, is_calm);
@@ -214,6 +230,36 @@ impl RecoveryRun<'_> {
             convergence::converge_and_check(self.world);
         }
         Some(())
+    }
+
+    fn open_season(&mut self) -> Option<()> {
+        let mut admin = self.world.new_admin_client();
+        let season = self.world.wait_for(async move {
+            let venue = admin.place_venue(SEASON_GROUP).await?;
+            Season::open(admin, venue).await
+        })?;
+        for till in season.tills() {
+            let mut clerk = self.world.new_admin_client().visitor;
+            clerk.name = format!("clerk of {till}");
+            self.world.outside.spawn(season.clone().run_clerk(clerk, till));
+        }
+        self.season = Some(season);
+        Some(())
+    }
+
+    /// Returns the season's purchases that `backup` lacks, and lists its cards. Time must not advance before the disaster.
+    fn read_archive(&mut self, backup: &Backup) -> Option<Vec<DiscardedChange>> {
+        let Some(season) = self.season.clone() else { return Some(Vec::new()) };
+        self.world.wait_until("the cluster settles", |world| world.why_unsettled().is_none())?;
+        let state = season.leader(self.world)?.snapshot().ok()?;
+        let archive = state.ledger().ok()?;
+        let mut changes = Vec::new();
+        let compared = backup.read_ledger(SEASON_GROUP, |restored, since_ms| {
+            changes = season.discarded_changes(&archive, restored)?;
+            season.review_cards(&archive, restored, since_ms)
+        });
+        self.require("reading the archive", compared)?;
+        Some(changes)
     }
 
     fn buy_scripted_order(&mut self) -> Option<OrderId> {
@@ -288,6 +334,7 @@ impl RecoveryRun<'_> {
         self.exchange_tickets()?;
         for _time in 0..times {
             self.shop_for_a_while();
+            let discarded = self.read_archive(&backup)?;
             self.destroy_all_except(backup.node);
             let restored = backup.restore(START_MS + self.world.now_ms, is_mixed);
             let (disks, resolved_moves) = self.require("restore", restored)?;
@@ -302,6 +349,13 @@ impl RecoveryRun<'_> {
                 self.resume(order, backup.node)?;
             } else {
                 self.audit_rollback(backup.began_ms)?;
+                if !discarded.is_empty() {
+                    // The tills sell some of the lost seats first.
+                    self.shop_for_a_while();
+                    self.stats.adopted_purchases = discarded.len();
+                    let operator = self.world.new_admin_client().visitor;
+                    self.world.wait_for(season::adopt(operator, discarded))?;
+                }
                 operator::reconcile(self.world, backup.node, self.rebooks_per_mille)?;
                 operator::reopen_sales(self.world, backup.node)?;
                 self.return_scripted_tickets(order)?;
@@ -509,6 +563,7 @@ impl RecoveryRun<'_> {
         records.check_refund_keys(&self.world.gateway);
         records.check_holdings(&orders, &self.world.gateway);
         self.check_exchanges(&orders);
+        self.stats.season_refunds = self.season.as_ref().map_or(0, |season| season.audit(self.world));
         for show in &shows {
             let venue = show.performance.partition();
             let journal =

@@ -84,6 +84,7 @@ impl Script {
         "allotment-crashes": office::scripts::crash_at_every_step => [],
         "unanswered-recall": office::scripts::recall_during_partition => [],
         "promotion": office::scripts::sell_on_both_sides_of_promotion => [],
+        "season-promotion": office::scripts::merge_a_season => [],
         "member-creators": office::scripts::enroll_during_move => [],
         "pending-cancellation": office::scripts::cancel_move_from_offline_office => [],
         "commerce": commerce::reach_every_outcome => [],
