@@ -5,10 +5,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { chromium } from "playwright-core";
 
+import { CAMERA_FLAGS } from "./camera.js";
+
 const PLACES = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 const FLAGS = [
   "--no-sandbox", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--disable-component-update",
-  "--disable-sync",
+  "--disable-sync", ...CAMERA_FLAGS,
 ];
 /** Omits Chromium's user interface, which saves about a quarter of the tests' CPU time. */
 const HEADLESS_SHELL = "/usr/bin/chromium-headless-shell";

@@ -5,12 +5,14 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 
 import { newPerson } from "./browser.js";
+import { connectCamera, showToCamera } from "./camera.js";
 import { photograph } from "./photographs.js";
 
 /** Opens one for the test `t`, which fails if the page throws or breaks its policy. */
 export async function newPhone(t, browser, node, options = {}) {
   const wifi = await openWifi(node.url);
   const { context, page, wrong } = await newPerson(browser, wifi.url, { viewport: { width: 390, height: 760 }, ...options });
+  connectCamera(t);
   t.after(async () => {
     await context.close();
     wifi.close();
@@ -46,13 +48,7 @@ export async function newPhone(t, browser, node, options = {}) {
       await page.keyboard.press("Escape");
       await page.getByRole("radio", { name: direction }).check();
     },
-    async film(rows) {
-      const { width, values } = photograph(rows, { module: 4.5, turn: 0.4, tilt: 0.3, blur: 1, noise: 6, shade: 0.3 });
-      await page.evaluate(([width, base64]) => {
-        const grey = atob(base64);
-        window.scene = new ImageData(new Uint8ClampedArray(4 * grey.length).map((_, at) => (at % 4 === 3 ? 255 : grey.charCodeAt(at >> 2))), width);
-      }, [width, Buffer.from(new Uint8Array(values)).toString("base64")]);
-    },
+    film: (rows) => showToCamera(photograph(rows, { module: 4.5, turn: 0.4, tilt: 0.3, blur: 1, noise: 6, shade: 0.3 })),
     async reconnect() {
       wifi.state = "up";
       await page.evaluate(() => dispatchEvent(new Event("online")));
@@ -94,11 +90,6 @@ function fitOut() {
     showModal.call(this);
     window.answers.push(this.dataset.verdict + (this.dataset.alone === "true" ? ", alone" : ""));
     window.answerText = this.innerText;
-  };
-  navigator.mediaDevices.getUserMedia = async () => {
-    const canvas = Object.assign(document.createElement("canvas"), { width: 640, height: 480 });
-    setInterval(() => canvas.getContext("2d").putImageData(window.scene ?? new ImageData(480, 480), 80, 0), 200);
-    return canvas.captureStream();
   };
 }
 
