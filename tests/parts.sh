@@ -3,7 +3,7 @@
 #
 # `tests/run status` calls the same functions to list the checks, so a part has no effect outside `needs` and `check`.
 
-slow_parts=(slow-rust simulate old-release upgrade drills pages lighthouse integrations benchmarks rustdoc fuzz package)
+slow_parts=(slow-rust simulate old-release upgrade drills pages lighthouse integrations benchmarks rustdoc fuzz package systemd)
 
 part_all() {
   # Chromium starts after the waiting tests, because beside it their nodes miss timeouts.
@@ -110,6 +110,11 @@ part_package() {
   needs package package_linters || return
   check "cargo install, package installation and container start" packages
   check "package, container and workflow linters" tests/lint-package
+}
+
+part_systemd() {
+  needs systemd build || return
+  check "deployment guide under systemd in QEMU" tests/systemd/run.py "$bin/marquee" --checkout .
 }
 
 bin="${CARGO_TARGET_DIR:-target}/debug"
