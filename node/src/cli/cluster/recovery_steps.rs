@@ -23,8 +23,9 @@ pub(in crate::cli) const FIRST_STEP: &str = "Run `marquee payments reconcile --p
 pub(in crate::cli) const REENROLLMENT_STEP: &str = "Stop the box office and re-enroll it with its data: run \
     `marquee cluster token --box-office`, and on the box office the `cluster join` command that it prints.";
 
-const REENTRY_STEP: &str = "Enter at a till what is still missing: till sales and returns, free bookings, and orders paid \
-    wholly by gift card or pass. Repeat lost imports and changes to gift cards. Skip all that an earlier step has returned.";
+const REENTRY_STEP: &str = "Enter at a till what is still missing, and give the buyers their new tickets: till sales and \
+    returns, free bookings, bank transfer orders, and orders paid wholly by gift card or pass. Repeat lost imports and changes \
+    to gift cards. Skip all that is already back.";
 
 /// Fetches the status that [`format_steps`] needs.
 pub(in crate::cli) async fn fetch_cluster(
