@@ -12,6 +12,7 @@ import { keepPage, persist, stayAwake } from "./phone.js";
 import { objections, stranded } from "./reports.js";
 import { Search } from "./search.js";
 import { settings } from "./settings.js";
+import { SETUP_CODE } from "./setup.js";
 import { listenToWedge, oncePerShowing } from "./wedge.js";
 
 /** @import { Gate } from "./gate.js" */
@@ -53,11 +54,13 @@ export class Scanning {
     const onCode = oncePerShowing((code, ...alternatives) => this.#scan(code, this.#isExit, alternatives));
     const search = new Search(this.#gate.lists, onCode, (found, isExit) => this.#scan(found, isExit));
     const expectsBarcodes = () => hasOldBarcodes(this.#gate.lists);
+    // Right after the setup, the camera still faces the setup code.
+    const camera = new Camera((code) => SETUP_CODE.test(code) || onCode(code), expectsBarcodes);
     this.#screen.append(
       make("div", { class: "door-bar" }, this.#heading, this.#line, this.#menu),
       this.#notices,
       make("div", { class: "card stack-s door-tally" }, this.#dates, this.#counts),
-      search.results, new Camera(onCode, expectsBarcodes).element, this.#undoNotice, this.#undo, this.#directions(), search.form);
+      search.results, camera.element, this.#undoNotice, this.#undo, this.#directions(), search.form);
     main.append(this.#screen, this.#answer.element);
     const anyCode = new RegExp(`${TICKET_CODE.source}|${SERIES_BARCODE.source}`);
     listenToWedge(anyCode, onCode, { isExpected: expectsBarcodes, onEntered: (...texts) => search.submit(...texts) });
