@@ -226,7 +226,13 @@ impl DiscardedReport {
         if args.refunds_taken_seats {
             let blocked = self.open.iter().filter(|listed| listed.is_blocked());
             let blocked: BTreeSet<String> = blocked.map(|listed| listed.change.id.clone()).collect();
+            let earlier = self.resolved.len();
             self.resolve(client, "adopt_available", |change| blocked.contains(&change.id)).await?;
+            for resolution in
+                self.resolved[earlier..].iter_mut().filter_map(|listed| listed.resolution.as_mut())
+            {
+                resolution.outcome = "refunded_where_seats_are_taken".to_owned();
+            }
         }
         Ok(())
     }

@@ -153,7 +153,7 @@ impl OfficeSteps {
             let (venues, node) = (venues.join(" "), &group.preferred);
             self.first.push(format!(
                 "A box office has all sales of these venues: {venues}. {REENROLLMENT_STEP} Only if it is permanently \
-                 lost, run `marquee cluster move {venues} --to {node}`, and then this command again."
+                 lost, run `marquee cluster move {venues} --to {node}`, and then `marquee payments reconcile --plan`."
             ));
         }
     }
