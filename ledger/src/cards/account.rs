@@ -2,7 +2,7 @@
 //! erasure or a change of the buyer ends them too.
 
 use super::{Card, CardCredential, CardEntry, CardEvent, CardState, history_key};
-use crate::commerce::read_purchase;
+use crate::commerce::{Purchase, read_purchase};
 use crate::error::FatalError;
 use crate::history::OrderAction;
 use crate::ids::{AccountId, OfficeId, OrderId};
@@ -10,6 +10,19 @@ use crate::order::Order;
 use crate::read::Reader;
 
 impl Reader<'_> {
+    /// Returns the orders of the purchase that `first` began, if a card paid for it or received a refund. Only these
+    /// can have [cards of an account](Self::cards_of_account). It reads no order, and at most one row.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn orders_with_cards(&self, first: OrderId) -> Result<Vec<OrderId>, FatalError> {
+        let stored: Option<Purchase> =
+            self.read_office_record(OfficeId::for_venue(first.partition()).0, first.0)?;
+        let stored =
+            stored.filter(|purchase| !purchase.card_payments.is_empty() || !purchase.card_refunds.is_empty());
+        Ok(stored.into_iter().flat_map(|purchase| purchase.accounts).map(|account| account.order).collect())
+    }
+
     /// Returns the credit whose code an order shows to `account`, and the passes whose current code the account entered
     /// for that order, whatever their status. A gift card is never included, because it may have been passed on.
     ///

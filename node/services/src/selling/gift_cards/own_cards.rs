@@ -25,8 +25,12 @@ pub async fn own_cards(context: &RequestContext, venue: u32) -> Result<Vec<(Stri
     let orders = replica.context().account_order_ids(replica.id(), account, None, ORDERS_MAX).await;
     let now_ms = replica.now_ms();
     read_ledger(replica, |ledger| {
+        let mut with_cards = Vec::new();
         for order in orders.iter().flatten().filter(|order| order.partition() == venue) {
-            for (_credential, state) in ledger.cards_of_account(account, *order, now_ms)? {
+            with_cards.extend(ledger.orders_with_cards(*order)?);
+        }
+        for order in with_cards {
+            for (_credential, state) in ledger.cards_of_account(account, order, now_ms)? {
                 let is_listed = cards.iter().any(|(_reference, listed)| listed.card.id == state.card.id);
                 if state.status == CardStatus::Active && !is_listed {
                     cards.push((format!(":{order}:{}", state.card.id), state));
