@@ -448,10 +448,20 @@ async fn standalone_node_repairs_corruption_or_reports_that_it_cannot() {
     assert!(words.contains("restore a backup"), "{words}");
 }
 
+/// A node responds long before it is ready, and a load balancer would send it no buyer until then.
+async fn wait_for_readiness(fleet: &Fleet, member: u8, status: u16) {
+    let monitor = Client::new(&format!("http://{}", fleet.monitor_address(member)));
+    let has_status = async || (monitor.get("/readyz").await.status == status).then_some(());
+    fleet_until(&format!("status {status} from /readyz"), has_status).await.unwrap();
+}
+
 #[tokio::test]
 async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
     let folder = create_temp_dir();
     let (mut fleet, performance) = start_cluster(folder.path()).await;
+    for member in 1..=3 {
+        wait_for_readiness(&fleet, member, 200).await;
+    }
     let mut buyer = fleet.organizer(1).await.unwrap();
     let known = purchase(&mut buyer, &performance).await;
     let copies = [1, 2].map(|member| folder.path().join(format!("copy-{member}")).display().to_string());
@@ -468,12 +478,10 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
     }
 
     let (node, settings) = (format!("http://{}", fleet.address(1)), fleet.settings(1));
-    let monitor = Client::new(&format!("http://{}", fleet.monitor_address(1)));
-    let is_ready = async |status: u16| (monitor.get("/readyz").await.status == status).then_some(());
-    fleet_until("a node that is ready", async || is_ready(200).await).await.unwrap();
+    wait_for_readiness(&fleet, 1, 200).await;
     fleet.kill(2).unwrap();
     fleet.kill(3).unwrap();
-    fleet_until("a node that is not ready", async || is_ready(503).await).await.unwrap();
+    wait_for_readiness(&fleet, 1, 503).await;
     // These accounts spread over all groups, including those whose leaders are down.
     let newcomers = (0..12).map(|nth| {
         let form =
@@ -502,6 +510,7 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
     let reopen = ["cluster", "reopen-sales", "--node", &node, "--config", &settings];
     fleet_until("reopened sales", async || run(&reopen).await.status.success().then_some(())).await.unwrap();
     fleet.join(4).await.unwrap();
+    wait_for_readiness(&fleet, 4, 200).await;
     let mut buyer = fleet.organizer(4).await.unwrap();
     purchase(&mut buyer, &performance).await;
     let order: Value = buyer.call("GET", &format!("/v1/bookings/{known}"), None).await.unwrap();

@@ -3,6 +3,9 @@
 use std::time::{Duration, Instant};
 
 use http_body_util::Full;
+use marquee_ledger::order::OrderStatus;
+use marquee_node::http::App;
+use marquee_replication::GroupId;
 use serde_json::json;
 
 use super::{element_text, expect_redirect, organizer_browser, override_fields, poll_page};
@@ -171,7 +174,7 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
     show.close().await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread")]
 async fn every_node_shows_sales_made_at_another() {
     let trio = ThreeNodeCluster::open().await;
     let on_sale = trio.put_on_sale_in(3, 2).await;
@@ -184,6 +187,14 @@ async fn every_node_shows_sales_made_at_another() {
     });
     let order = trio.send(2, "POST", "/v1/bookings", &body).await.json();
     let order = order["id"].as_str().unwrap();
+    // The response can precede the payment, and the index of a new venue is built in the background.
+    let is_searchable = |app: &App| {
+        let state = app.replica.context().replica(GroupId(3)).unwrap().snapshot().unwrap();
+        let stored = state.ledger().unwrap().order(order.parse().unwrap()).unwrap();
+        stored.is_some_and(|stored| stored.status == OrderStatus::Booked)
+            && state.sales_index().unwrap().covers(&[on_sale.venue.partition()]).unwrap()
+    };
+    trio.wait_until("the order is booked and indexed", is_searchable).await;
     let event = {
         let catalog = trio.town.app(1).replica.catalog_cache().read();
         catalog.performance(on_sale.performance).unwrap().event
