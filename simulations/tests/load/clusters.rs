@@ -76,6 +76,7 @@ scripts! {
         [" 1 sales, 1 at branches"],
     double_sales_after_a_promotion_are_listed_as_conflicts: "promotion" => [" 1 double sales, 1 conflicts"],
     a_promotion_refunds_only_the_performance_that_clashes: "season-promotion" => [" 11 conflicts", " 1 season refunds"],
+    a_debt_that_the_new_owner_rejects_keeps_its_conflict_open: "rejected-debt" => [" 3 conflicts"],
     office_members_keep_their_creators_through_a_move: "member-creators",
     a_canceled_move_leaves_the_venue_at_its_box_office: "pending-cancellation",
     buyers_reach_every_commerce_outcome: "commerce" => crate::commerce::OUTCOMES,

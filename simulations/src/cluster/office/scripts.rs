@@ -1,23 +1,27 @@
 //! [Scripts](crate::cluster::script) for a cluster with a box office.
 
+use std::sync::Arc;
+
 use marquee_ledger::command::{SeatOrArea, Selection};
+use marquee_ledger::migration::{Conflict, ConflictVerdict, MigrationAction, MigrationStep};
 use marquee_ledger::office::allotment::AllotmentCommand;
 use marquee_ledger::office::member::{ClerkPermissions, MemberCommand, OfficeRole};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{AllotmentId, OfficeId, TillId};
+use marquee_ledger::{AllotmentId, OfficeId, OrderId, Request, TillId};
 use marquee_node::cluster::migration::pending_cancellations;
 use marquee_node::directory::Placement;
+use marquee_node::machine::{Command, encode_command};
 use marquee_node::replica::Replica;
 use marquee_replication::GroupId;
 use marquee_services::office::read_ledger;
 
 use super::routing::MEMBER_CREATOR;
 use super::staff::{Staff, best_seats};
-use super::{BOX_OFFICE, PartitionSide, REGIONAL_NODES, ScenarioRun, VenueWithBranch};
+use super::{BOX_OFFICE, BOX_OFFICE_GROUP, PartitionSide, REGIONAL_NODES, ScenarioRun, VenueWithBranch};
 use crate::cluster::admin::OperatorAction;
 use crate::cluster::convergence;
-use crate::cluster::frontend::RequestError;
-use crate::cluster::season::Task;
+use crate::cluster::frontend::{ClientRequest, RequestError};
+use crate::cluster::season::{Season, Task};
 use crate::cluster::waits::STEP_TIMEOUT_MS;
 use crate::cluster::world::World;
 
@@ -64,13 +68,7 @@ pub(in crate::cluster) fn recall_during_partition(world: &mut World) -> Option<(
 /// A disconnected box office and its promoted replica sell the same seat.
 pub(in crate::cluster) fn sell_on_both_sides_of_promotion(world: &mut World) -> Option<()> {
     let mut run = ScenarioRun::set_up(world, 0)?;
-    let (venue, heir) = (run.houses[0], run.heir());
-    run.wait_until("the replicas catch up", convergence::have_same_index)?;
-    run.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
-    run.promote(heir);
-    run.wait_until("the replica is promoted", |world| {
-        world.directory_view().is_some_and(|view| view.group_of_venue(venue.venue()) == GroupId(heir.0))
-    })?;
+    let venue = run.disconnect_and_promote()?;
     for till in &venue.tills()[..2] {
         run.sell(venue, *till, Selection::Seats(vec![(0, 0)]))?;
     }
@@ -82,14 +80,8 @@ pub(in crate::cluster) fn sell_on_both_sides_of_promotion(world: &mut World) -> 
 /// replica accepts the same gift card for a seat of one basket.
 pub(in crate::cluster) fn merge_a_season(world: &mut World) -> Option<()> {
     let mut run = ScenarioRun::set_up(world, 0)?;
-    let (venue, heir) = (run.houses[0], run.heir());
     let season = run.open_season()?;
-    run.wait_until("the replicas catch up", convergence::have_same_index)?;
-    run.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
-    run.promote(heir);
-    run.wait_until("the replica is promoted", |world| {
-        world.directory_view().is_some_and(|view| view.group_of_venue(venue.venue()) == GroupId(heir.0))
-    })?;
+    let venue = run.disconnect_and_promote()?;
     let [at_box_office, in_region] = season.tills();
     let offline = [
         Task::Basket(0),
@@ -109,6 +101,29 @@ pub(in crate::cluster) fn merge_a_season(world: &mut World) -> Option<()> {
             clerk
         })?;
     }
+    run.finish();
+    Some(())
+}
+
+/// A disconnected box office sells a basket for performances that its promoted replica lacks. The refund's debt cannot
+/// move, so its conflict must wait for the operator.
+pub(in crate::cluster) fn refund_an_unknown_performance(world: &mut World) -> Option<()> {
+    let mut run = ScenarioRun::set_up(world, 0)?;
+    let venue = run.disconnect_and_promote()?;
+    let mut admin = run.world.new_admin_client();
+    admin.visitor.reaches = |node| *node == BOX_OFFICE;
+    let season = run.world.wait_for(Season::open(admin, venue.venue()))?;
+    let mut clerk = run.new_staff_member("season clerk", venue, PartitionSide::BoxOffice);
+    run.wait_for_staff(async move {
+        season.perform(&mut clerk.visitor, season.tills()[0], Task::Basket(0)).await;
+        clerk
+    })?;
+    run.world.network.heal();
+    for order in run.wait_for_objections(3)? {
+        run.judge(order, ConflictVerdict::Refund)?;
+    }
+    let debtor = run.wait_for_objections(1)?[0];
+    run.judge(debtor, ConflictVerdict::Leave)?;
     run.finish();
     Some(())
 }
@@ -172,6 +187,43 @@ pub(in crate::cluster) fn cancel_move_from_offline_office(world: &mut World) -> 
 }
 
 impl ScenarioRun<'_> {
+    /// Returns the venue that the box office keeps selling.
+    fn disconnect_and_promote(&mut self) -> Option<VenueWithBranch> {
+        let (venue, heir) = (self.houses[0], self.heir());
+        self.wait_until("the replicas catch up", convergence::have_same_index)?;
+        self.world.partition(&[BOX_OFFICE], &REGIONAL_NODES);
+        self.promote(heir);
+        self.wait_until("the replica is promoted", |world| {
+            world.directory_view().is_some_and(|view| view.group_of_venue(venue.venue()) == GroupId(heir.0))
+        })?;
+        Some(venue)
+    }
+
+    /// Waits until `count` conflicts are open and all of them have an objection, and returns their orders.
+    fn wait_for_objections(&mut self, count: usize) -> Option<Vec<OrderId>> {
+        let books = Arc::clone(&self.books);
+        let open = || -> Vec<Conflict> {
+            books.lock().conflicts.values().filter(|conflict| conflict.is_open()).cloned().collect()
+        };
+        self.wait_until(&format!("{count} conflicts wait for the operator"), |_world| {
+            open().len() == count && open().iter().all(|conflict| conflict.objection.is_some())
+        })?;
+        Some(open().iter().map(|conflict| conflict.order).collect())
+    }
+
+    fn judge(&mut self, order: OrderId, verdict: ConflictVerdict) -> Option<()> {
+        let venue = order.partition();
+        let epoch = self.world.directory_view()?.placements().get(&venue)?.epoch;
+        let step = MigrationStep { venue, epoch, act: MigrationAction::Judge { order, verdict } };
+        let command = marquee_ledger::Command::Transfer(Box::new(step));
+        let command = encode_command(&Command::Ledger(Request { key: None, command }));
+        let books = Arc::clone(&self.books);
+        let verdicts = || books.lock().conflicts[&order].verdicts;
+        let before = verdicts();
+        self.world.send_in_background(BOX_OFFICE, ClientRequest::Command(BOX_OFFICE_GROUP, command));
+        self.wait_until("the verdict is recorded", |_world| verdicts() > before)
+    }
+
     fn request_cancellation(&mut self, placement: Placement) -> Option<()> {
         let request = move |replica: Replica| async move {
             pending_cancellations::request(&replica, placement)

@@ -85,6 +85,7 @@ impl Script {
         "unanswered-recall": office::scripts::recall_during_partition => [],
         "promotion": office::scripts::sell_on_both_sides_of_promotion => [],
         "season-promotion": office::scripts::merge_a_season => [],
+        "rejected-debt": office::scripts::refund_an_unknown_performance => [],
         "member-creators": office::scripts::enroll_during_move => [],
         "pending-cancellation": office::scripts::cancel_move_from_offline_office => [],
         "commerce": commerce::reach_every_outcome => [],
