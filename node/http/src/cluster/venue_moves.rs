@@ -13,7 +13,7 @@ use marquee_state::quoted::QuotedText;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::status_types::{ChangePlanBody, VenueMoveBody};
+use super::status_types::{ChangePlanBody, PlanStepBody, VenueMoveBody};
 use super::{OperatorContext, PathName};
 use crate::extract::{Caller, IdempotencyKey, Json, Query};
 use crate::problem::Problem;
@@ -102,7 +102,17 @@ pub(super) async fn move_venue(
     if !query.plan && !query.only_if_idle {
         pin_manual_change(&app.replica, &command).await?;
     }
-    office.submit_change(&plan, query.plan, &key, command, "operator started a venue move").await
+    let source = office.view.group_of_venue(venue);
+    let mut body =
+        office.submit_change(&plan, query.plan, &key, command, "operator started a venue move").await?;
+    if app.is_box_office_only(venue) {
+        let words = format!(
+            "The box office of {source} is offline, so the move starts when it reconnects, even if you stop waiting. To \
+             cancel the move, run `marquee cluster move {venue} --to {source}`."
+        );
+        body.0.warnings.push(PlanStepBody::with_text("source-offline", words));
+    }
+    Ok(body)
 }
 
 /// Get the progress of a venue move
@@ -143,8 +153,15 @@ pub(super) async fn read_move_progress(
     // Only the source knows that it is still deleting rows.
     let progress = current
         .max_by_key(|progress| (progress.epoch, progress.attempt, progress.phase == MovePhase::Clearing));
+    let mut progress = VenueMoveBody::new(placement, progress);
+    if placement.moving_to.is_some()
+        && placement.takeover_in_progress().is_none()
+        && app.is_box_office_only(venue)
+    {
+        progress.halted = Some(format!("the box office of {} is offline", placement.group));
+    }
     Ok(axum::Json(MoveStatusBody {
-        progress: VenueMoveBody::new(placement, progress),
+        progress,
         cancellation_waits_for: pending.get(&venue).map(ToString::to_string),
     }))
 }

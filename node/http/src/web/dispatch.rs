@@ -428,7 +428,7 @@ impl ForwardedRequest<'_> {
                 // leader.
                 AttemptOutcome::Answered(match self.in_doubt.load(Ordering::Relaxed) {
                     true => self.reject(Problem::new(kinds::OUTCOME_UNKNOWN)),
-                    false => self.reject(Failure::from(lost).into()),
+                    false => self.reject(self.explain_missing_leader(Failure::from(lost).into())),
                 })
             }
         }
@@ -465,6 +465,14 @@ impl ForwardedRequest<'_> {
                 .leader_of(group)
                 .is_some_and(|(home, _term)| app.is_peer_alive(home)),
         }
+    }
+
+    /// Replaces the advice about a failover, which a box office does not have.
+    fn explain_missing_leader(&self, problem: Problem) -> Problem {
+        if !self.front.app.is_box_office_only(self.owner.venue()) {
+            return problem;
+        }
+        problem.detail("The request was not processed, because the venue's box office is offline. Retry when it is back.")
     }
 
     fn reject(&self, problem: Problem) -> Response {

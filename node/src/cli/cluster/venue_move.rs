@@ -61,7 +61,7 @@ async fn move_venue(
         output::json(&started);
         return Ok(ExitCode::SUCCESS);
     }
-    output::text(&format_change(&started));
+    output::text(&client.options.complete(&format_change(&started)));
     let destination = started.steps.iter().find_map(|step| step.to.as_deref());
     let Some((before, destination)) = before.zip(destination) else { return Ok(ExitCode::SUCCESS) };
     let (mut last, mut deadline) = (String::new(), move_deadline(venue));

@@ -49,6 +49,11 @@ async fn a_cancellation_waits_for_an_offline_source_and_reverses_a_handover() {
     cluster.trio.wait_until("the box office is offline", |app| app.is_box_office_only(venue)).await;
     cluster.trio.begin_move(&cluster.on_sale, 1, 2).await;
     cluster.trio.wait_until("the move is known", |app| placement(app).moving_to.is_some()).await;
+    let path = format!("/v1/cluster/venues/{venue}/move");
+    let repeated = cluster.send_as_operator(1, "POST", &path, &json!({"to": "g2"})).await.json();
+    assert_eq!(repeated["warnings"].as_array().unwrap().last().unwrap()["kind"], "source-offline");
+    let progress = cluster.send_as_operator(1, "GET", &path, &Value::Null).await.json();
+    assert_eq!(progress["halted"], "the box office of g3 is offline");
     let number = venue.to_string();
     let cancel = ["move", number.as_str(), "--to", "g3"];
     assert_eq!(cluster.run_cli(1, &[&cancel[..], &["--plan"][..]].concat()).await, ExitCode::SUCCESS);
