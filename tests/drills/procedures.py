@@ -250,8 +250,8 @@ def lose_cluster_and_restore(shop: Shop, source: list[object], seasons: list[Sea
         shutil.rmtree(node.data)
     shop.sell_at_till()
     # The file of a node that has joined has no gateway or SMTP settings, so these must be restored too.
-    serve, re_enroll, join, restart_edge, *steps = steps_in(second.run("restore", *source))
-    second.run("ledger verify")  # Only a check.
+    verify, serve, re_enroll, join, restart_edge, *steps = steps_in(second.run("restore", *source))
+    second.run_printed(command_in(verify, "ledger verify"))
     start_as_printed(second, serve)
     shop.require_paused(shop.venues)
     shop.sell_at_till()

@@ -18,7 +18,7 @@ use serde::Serialize;
 
 use super::cluster::ConnectionArgs;
 use super::cluster::printed_commands::{ConnectionOptions, shell_quote};
-use super::cluster::recovery_steps::{FIRST_STEP, REENROLLMENT_STEP};
+use super::cluster::recovery_steps::{FIRST_STEP, REENROLLMENT_STEP, number_steps};
 use super::cluster::table::Table;
 use super::deadline::Deadline;
 use super::{CliError, build_runtime, output};
@@ -505,24 +505,34 @@ pub(super) fn restore(
              node and run `marquee cluster write-off GROUP`.\n"
         ));
     }
-    output::text(&format_restore_steps(config.unwrap_or(Path::new("node.toml")), cluster.is_some()));
+    output::text(&format_restore_steps(config.unwrap_or(Path::new("node.toml")), &restored));
     Ok(status)
 }
 
-fn format_restore_steps(config: &Path, is_cluster: bool) -> String {
+fn format_restore_steps(config: &Path, restored: &RestoreSummary) -> String {
     let file = shell_quote(&config.display().to_string());
-    let cluster_steps = if is_cluster {
-        format!(
-            "If a box office has survived, it has all of its sales. {REENROLLMENT_STEP}\n  \
-             3. For each other full node, run `marquee cluster token`, and join it with an empty data directory. \
-             Once sales are open, run `marquee cluster rebalance`.\n  \
-             4. Restart any edge nodes with a credential from `marquee cluster edge-credential create restored`.\n  5. "
-        )
-    } else {
-        String::new()
-    };
+    let mut steps = vec![
+        format!("Check the data with `marquee ledger verify --config {file}`."),
+        format!("Start the node with its service, or with `marquee serve --config {file}`."),
+    ];
+    let mut note = "";
+    if !restored.lost.is_empty() {
+        steps.push(format!("If a box office has survived, it has all of its sales. {REENROLLMENT_STEP}"));
+        steps.push(
+            "For each other full node, run `marquee cluster token`, and join it with an empty data directory. Once sales \
+             are open, run `marquee cluster rebalance`."
+                .to_owned(),
+        );
+        steps.push(
+            "Restart any edge nodes with a credential from `marquee cluster edge-credential create restored`.".to_owned(),
+        );
+    } else if restored.cluster.is_some() {
+        note = "The backup knows no other node. Any edge node needs a new credential. If a box office joined later, \
+                re-enroll it before step 3, starting with `marquee cluster token --box-office`.\n";
+    }
+    steps.push(FIRST_STEP.trim_end().to_owned());
     ConnectionOptions::new(&ConnectionArgs::local(config)).complete(&format!(
-        "Sales made after the backup are missing, so online sales are paused. Tills keep working.\n\nNext steps:\n  \
-         1. Start the node with its service, or with `marquee serve --config {file}`.\n  2. {cluster_steps}{FIRST_STEP}"
+        "Sales made after the backup are missing, so online sales are paused. Tills keep working.\n{}{note}",
+        number_steps(&steps)
     ))
 }

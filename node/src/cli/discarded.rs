@@ -1,11 +1,11 @@
 //! The part of `marquee payments reconcile` that lists, adopts and dismisses the changes that a restore discarded.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use marquee_http::selling::discarded::{ChangeResolutionBody, DiscardedChangeBody, DiscardedChangesBody};
-use marquee_ledger::OrderId;
 use marquee_ledger::discarded::{DiscardedRefusal, PARTNERS_MAX};
+use marquee_ledger::{BookingNumber, OrderId};
 use serde::Serialize;
 use serde_json::json;
 
@@ -13,6 +13,7 @@ use super::CliError;
 use super::cluster::client::OperatorClient;
 use super::cluster::recovery_steps::decision_word;
 use super::cluster::table::Table;
+use super::cluster::takeover::fetch_titles;
 
 const RESOLUTION_PATH: &str = "/v1/payments/discarded/resolution";
 
@@ -42,6 +43,9 @@ pub(super) struct DiscardedReport {
     /// The orders of the changes that `--change` names, or `None` without that option.
     #[serde(skip)]
     selected_orders: Option<Vec<OrderId>>,
+    /// The titles and dates of the performances, by id.
+    #[serde(skip)]
+    titles: BTreeMap<String, String>,
 }
 
 #[derive(Serialize)]
@@ -167,8 +171,9 @@ impl DiscardedReport {
         if !manual.is_empty() {
             let changes: String = manual.iter().map(|open| format!(" --change {}", open.change.id)).collect();
             steps.push(format!(
-                "Some discarded changes cannot be kept, such as those to gift cards. Have the sellers repeat them. \
-                 Then run `{reconcile} --dismiss{changes}`."
+                "Some discarded changes cannot be kept, such as those to gift cards. Have the sellers repeat them now: \
+                 until then, a blocked or replaced code works again, and its replacement does not. Replacing it again makes a \
+                 further code, which the holder needs. Then run `{reconcile} --dismiss{changes}`."
             ));
         }
         steps
@@ -179,11 +184,17 @@ impl DiscardedReport {
         if !self.resolved.is_empty() {
             text.push_str(&format!(
                 "\nResults for changes that the restore discarded:\n{}",
-                format_table(&self.resolved)
+                format_table(&self.resolved, &self.titles)
             ));
         }
+        if self.resolved.iter().any(|listed| listed.change.paid.is_some()) {
+            text.push_str("A till's expected amount does not include the cash of kept sales, so its drawer may hold more.\n");
+        }
         if !self.open.is_empty() {
-            text.push_str(&format!("\nChanges that the restore discarded:\n{}", format_table(&self.open)));
+            text.push_str(&format!(
+                "\nChanges that the restore discarded:\n{}",
+                format_table(&self.open, &self.titles)
+            ));
         }
         for group in &self.unreachable_groups {
             text.push_str(&format!(
@@ -205,6 +216,10 @@ impl DiscardedReport {
             self.unreachable_groups.extend(page.unreachable_groups);
             next = page.next_cursor.map(|cursor| format!("?cursor={cursor}"));
         }
+        let mut ids: BTreeSet<String> =
+            self.open.iter().map(|open| open.change.performance_id.clone()).collect();
+        ids.retain(|id| !id.is_empty() && !self.titles.contains_key(id));
+        self.titles.extend(fetch_titles(client, ids).await);
         Ok(())
     }
 
@@ -288,8 +303,9 @@ impl DiscardedReport {
     }
 }
 
-fn format_table(changes: &[ListedChange]) -> String {
-    let mut table = Table::new(&["change", "performance", "missing", "valid tickets", "paid#", ""]);
+fn format_table(changes: &[ListedChange], titles: &BTreeMap<String, String>) -> String {
+    let mut table =
+        Table::new(&["change", "booking", "performance", "missing", "valid tickets", "paid#", ""]);
     for ListedChange { change, resolution } in changes {
         let tickets = format!("{} -> {}", change.tickets_now, change.tickets_discarded);
         let state = resolution.as_ref().map(|resolution| match &resolution.reason {
@@ -298,7 +314,8 @@ fn format_table(changes: &[ListedChange]) -> String {
         });
         table.add_row([
             change.id.clone(),
-            change.performance_id.clone(),
+            change.order_ids.first().map(|order| BookingNumber::from(*order).to_string()).unwrap_or_default(),
+            titles.get(&change.performance_id).unwrap_or(&change.performance_id).clone(),
             change.differences.join(", ").replace('_', " "),
             if change.order_ids.is_empty() { String::new() } else { tickets },
             change.paid.as_ref().map(ToString::to_string).unwrap_or_default(),

@@ -603,14 +603,12 @@ pub(super) fn format_differences(result: &ReconciliationResult, plan: bool) -> S
         silent.push_str(&format!("\nOrders that an earlier release left wrong:\n{}", table.render()));
     }
     if differences.is_empty() {
-        if result.is_settled() && *events == 0 && *orders == 0 {
+        let is_complete = *unread == 0 && unreadable.is_empty() && result.covers_restore != Some(false);
+        if is_complete && *events == 0 && *orders == 0 {
             return format!("There are no gateway payments to compare.\n{silent}");
         }
-        let summary = if result.is_settled() {
-            "The ledger matches the gateway"
-        } else {
-            "The comparison is incomplete"
-        };
+        let summary =
+            if is_complete { "The ledger matches the gateway" } else { "The comparison is incomplete" };
         let all = format!(
             "{summary}: {}, {}.\n",
             counted(events, "event", "events"),
@@ -716,7 +714,11 @@ mod tests {
         for (covers_restore, summary) in
             [(true, "The ledger matches"), (false, "The comparison is incomplete")]
         {
-            let result = ReconciliationResult { covers_restore: Some(covers_restore), ..Default::default() };
+            let result = ReconciliationResult {
+                covers_restore: Some(covers_restore),
+                orders: 1,
+                ..Default::default()
+            };
             assert_eq!(result.is_settled(), covers_restore);
             let text = format_reconciliation(&result, true);
             assert!(text.starts_with(summary), "{text}");

@@ -192,7 +192,9 @@ fn describe_card(card: &CardVersion) -> String {
         changes.push(if *amount == 0 {
             name
         } else {
-            format!("{name} {}", MoneyBody::new(*amount, card.balance.currency))
+            // "spent" already says that the balance fell.
+            let amount = if name == "spent" { amount.abs() } else { *amount };
+            format!("{name} {}", MoneyBody::new(amount, card.balance.currency))
         });
     }
     format!(

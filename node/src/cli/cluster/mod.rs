@@ -25,7 +25,7 @@ mod self_repair;
 mod settings;
 mod show;
 pub(super) mod table;
-mod takeover;
+pub(super) mod takeover;
 mod venue_move;
 mod watch;
 

@@ -61,7 +61,7 @@ fn format_reopening(result: &SalesReopeningBody) -> String {
     let failures: String = failures.collect();
     format!(
         "Venues whose online sales were reopened: {venues}\n{failures}`marquee payments list` shows the refunds that you \
-         owe, and `marquee cluster status` any remaining problem. Tomorrow, run `marquee payments reconcile`, \
-         because a buyer can still pay for a lost order until then.\n"
+         owe, and `marquee cluster status` any remaining problem. If you take card payments online, run \
+         `marquee payments reconcile` tomorrow, because a buyer can still pay for a lost order until then.\n"
     )
 }

@@ -23,9 +23,10 @@ pub(in crate::cli) const FIRST_STEP: &str = "Run `marquee payments reconcile --p
 pub(in crate::cli) const REENROLLMENT_STEP: &str = "Stop the box office and re-enroll it with its data: run \
     `marquee cluster token --box-office`, and on the box office the `cluster join` command that it prints.";
 
-const REENTRY_STEP: &str = "Enter at a till what is still missing, and give the buyers their new tickets: till sales and \
-    returns, free bookings, bank transfer orders, and orders paid wholly by gift card or pass. Repeat lost imports and changes \
-    to gift cards. Skip all that is already back.";
+const REENTRY_STEP: &str = "Enter at a till any sale that is still missing, and give the buyer the new tickets. Marquee \
+    cannot tell whether there are any, so compare with receipts and the bank statement. After a restore with an archive, only \
+    its last seconds can be missing. Otherwise, look for till sales and returns, free bookings, bank transfer orders, and \
+    orders paid wholly by gift card or pass, and repeat lost imports and changes to gift cards.";
 
 /// Fetches the status that [`format_steps`] needs.
 pub(in crate::cli) async fn fetch_cluster(
@@ -62,7 +63,8 @@ pub(in crate::cli) fn format_steps(
         steps.push(format!("Run `{reconcile}`, which books lost refunds and lists lost payments."));
     }
     let missing = pauses.venues.iter().filter(|pause| !at_offices.contains(&pause.venue));
-    let missing: Vec<_> = missing.map(|pause| pause.venue.to_string()).collect();
+    let missing: Vec<_> =
+        missing.map(|pause| format!("{} {:?}", pause.venue, pause.name.replace('`', "'"))).collect();
     if !missing.is_empty() {
         steps.push(format!("{REENTRY_STEP} Venues: {}.", missing.join(", ")));
     }
@@ -76,6 +78,10 @@ pub(in crate::cli) fn format_steps(
         steps.push("Run `marquee cluster reopen-sales`.".to_owned());
     }
     steps.extend(last);
+    number_steps(&steps)
+}
+
+pub(in crate::cli) fn number_steps(steps: &[String]) -> String {
     let lines: String = (1..).zip(steps).map(|(number, step)| format!("  {number}. {step}\n")).collect();
     if lines.is_empty() { lines } else { format!("\nNext steps:\n{lines}") }
 }
@@ -85,6 +91,7 @@ pub(in crate::cli) fn decision_word(name: &str) -> String {
     match name {
         "adopted" | "rebooked" => "kept".to_owned(),
         "not_adopted" | "not_rebooked" => "not kept".to_owned(),
+        "explained" => "already back".to_owned(),
         "leave" => "dismiss".to_owned(),
         "left" => "dismissed".to_owned(),
         _ => name.replace('_', " "),
@@ -219,14 +226,14 @@ mod tests {
         let offline = promoted(json!([{"id": "n3"}]), "unheard");
         assert_in_order(
             &offline,
-            &["1. The box office n3", "Venues: 8.", &refund, "reopen-sales", "conflicts 7"],
+            &["1. The box office n3", "Venues: 8 ", &refund, "reopen-sales", "conflicts 7"],
         );
         let returned = promoted(json!([{"id": "n3"}]), "listed");
-        assert_in_order(&returned, &["conflicts 7", "Venues: 8.", &refund, "reopen-sales"]);
+        assert_in_order(&returned, &["conflicts 7", "Venues: 8 ", &refund, "reopen-sales"]);
         let removed = promoted(json!([]), "unheard");
         assert_in_order(
             &removed,
-            &["--keep`", "2. Enter", "Venues: 7, 8.", "--keep --refund`", "reopen-sales"],
+            &["--keep`", "2. Enter", r#"Venues: 7 "", 8 "#, "--keep --refund`", "reopen-sales"],
         );
     }
 
@@ -237,7 +244,7 @@ mod tests {
             "groups": [{"id": "g3", "kind": "solo", "preferred": "n1", "paused_venues": 1}],
             "venues": [{"id": VenueId(7 << 48).to_string(), "group": "g3"}],
         }));
-        assert_in_order(&text, &["token --box-office", "move 7 --to n1", "Venues: 8.", "reopen-sales"]);
+        assert_in_order(&text, &["token --box-office", "move 7 --to n1", "Venues: 8 ", "reopen-sales"]);
     }
 
     #[test]

@@ -144,7 +144,7 @@ pub(super) async fn resolve_conflicts(
                 }
             }
             let told = fetch_all_conflicts(client, venue).await?;
-            let text = format_conflicts(&told, &fetch_titles(client, &told.conflicts).await);
+            let text = format_conflicts(&told, &fetch_titles(client, performance_ids(&told)).await);
             (text, json!(told), told.takeover.is_none())
         }
     };
@@ -161,7 +161,7 @@ async fn print_unresolved(client: &mut OperatorClient, json: bool) -> Result<Exi
         let mut list = fetch_all_conflicts(client, &takeover.venue.to_string()).await?;
         list.conflicts.retain(|conflict| conflict.end.is_none());
         if !list.conflicts.is_empty() || !list.changes.is_empty() {
-            let titles = fetch_titles(client, &list.conflicts).await;
+            let titles = fetch_titles(client, performance_ids(&list)).await;
             text.push_str(&format!("\n{}", format_conflicts(&list, &titles)));
         }
         venues.push(list);
@@ -191,17 +191,24 @@ async fn fetch_all_conflicts(client: &mut OperatorClient, venue: &str) -> Result
     Ok(told)
 }
 
-/// Returns the title and local start time of each conflict's performance that the catalog has, by id.
-async fn fetch_titles(client: &mut OperatorClient, conflicts: &[ConflictBody]) -> BTreeMap<String, String> {
+/// Returns the title and local start time of each of these performances that the catalog has, by id.
+pub(in crate::cli) async fn fetch_titles(
+    client: &mut OperatorClient,
+    ids: BTreeSet<String>,
+) -> BTreeMap<String, String> {
     let mut titles = BTreeMap::new();
-    for id in conflicts.iter().map(|conflict| &conflict.performance).collect::<BTreeSet<_>>() {
-        let path = format!("/v1/performances/{}", encode_path_segment(id));
+    for id in ids {
+        let path = format!("/v1/performances/{}", encode_path_segment(&id));
         let body: Value = client.request_json("GET", &path, None).await.unwrap_or_default();
         if let Some((title, start)) = body["event"]["title"].as_str().zip(body["local_starts_at"].as_str()) {
-            titles.insert(id.clone(), format!("{title}, {}", start.replace('T', " ")));
+            titles.insert(id, format!("{title}, {}", start.replace('T', " ")));
         }
     }
     titles
+}
+
+fn performance_ids(list: &ConflictsBody) -> BTreeSet<String> {
+    list.conflicts.iter().map(|conflict| conflict.performance.clone()).collect()
 }
 
 fn print(json: bool, words: &str, value: &Value) {
