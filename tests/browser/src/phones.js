@@ -48,7 +48,11 @@ export async function newPhone(t, browser, node, options = {}) {
       await page.keyboard.press("Escape");
       await page.getByRole("radio", { name: direction }).check();
     },
-    film: (rows) => showToCamera(photograph(rows, { module: 4.5, turn: 0.4, tilt: 0.3, blur: 1, noise: 6, shade: 0.3 })),
+    /** Also stops the page's timer, because on a busy machine two frames can be far enough apart to count as two scans. */
+    async film(rows) {
+      await page.evaluate(() => (window.stoppedAtMs ??= performance.now() - window.skippedMs));
+      showToCamera(photograph(rows, { module: 4.5, turn: 0.4, tilt: 0.3, blur: 1, noise: 6, shade: 0.3 }));
+    },
     async reconnect() {
       wifi.state = "up";
       await page.evaluate(() => dispatchEvent(new Event("online")));
@@ -71,7 +75,7 @@ function fitOut() {
   if (!isSecureContext || location.pathname !== "/door") return;
   Object.assign(window, { answers: [], expiredTimeoutsMs: [], skippedMs: 0, vibrations: [] });
   const [timer, clock] = [performance.now.bind(performance), Date.now];
-  performance.now = () => timer() + window.skippedMs;
+  performance.now = () => (window.stoppedAtMs ?? timer()) + window.skippedMs;
   Date.now = () => clock() + Number(localStorage.clockWrongByMs ?? 0);
   // A request times out only while the Wi-Fi is losing a response, never because the machine is busy.
   AbortSignal.timeout = (ms) => {

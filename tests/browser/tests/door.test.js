@@ -83,14 +83,14 @@ test("the camera sets a phone up and reads a ticket; a scanner types; a code wit
   assert.equal(await phone.verdict(() => page.keyboard.type(`${codes[1]}\n`)), "admitted");
   assert.deepEqual(await violations(page), []);
   assert.equal(await phone.verdict(() => phone.paste(codes[2], codes[2])), "admitted");
-  assert.equal(await phone.scan("https://example.org/"), "unreadable");
-  assert.deepEqual(await violations(page), []);
   assert.equal(await phone.scan(codes[2]), "used");
   assert.match(await said(page), /Just admitted here.*First entry: .*\d:\d\d.* · North/s);
   assert.deepEqual(await violations(page), []);
+  assert.equal(await phone.scan("https://example.org/"), "unreadable");
+  assert.deepEqual(await violations(page), []);
   assert.equal(await phone.scan(withBadSignature(codes[2])), "forged");
   assert.deepEqual(await violations(page), []);
-  assert.deepEqual(await page.evaluate(() => window.answers), ["admitted", "admitted", "admitted", "unreadable", "used", "forged"]);
+  assert.deepEqual(await page.evaluate(() => window.answers), ["admitted", "admitted", "admitted", "used", "unreadable", "forged"]);
   assert.equal(new Set((await page.evaluate(() => window.vibrations)).map(String)).size, 3);
   for (const [code, laterMs] of [[codes[1], 0], [codes[2], 10_000]]) {
     await phone.skip(laterMs);
