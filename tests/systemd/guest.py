@@ -82,7 +82,7 @@ class Guest:
 
     def save_journal(self) -> None:
         if self._qemu.poll() is None:
-            with contextlib.suppress(subprocess.TimeoutExpired):
+            with contextlib.suppress(CheckError):
                 (self._directory / f"{self.name}-journal.log").write_bytes(self.attempt("journalctl").stdout)
 
     def attempt(self, script: str, stdin: bytes = b"", *, terminal: bool = False) -> subprocess.CompletedProcess[bytes]:
@@ -101,7 +101,11 @@ class Guest:
         command = ["ssh", "-F", "none", "-i", str(IMAGE / "key"), "-p", str(self._port), "-tt" if terminal else "-T"]
         command += [f"-o{name}={value}" for name, value in options.items()]
         command += ["root@127.0.0.1", f"TERM=dumb PAGER=cat bash --norc -euo pipefail -c {shlex.quote(script)}"]
-        return subprocess.run(command, input=stdin, capture_output=True, timeout=TIMEOUT_S, check=False)
+        try:
+            return subprocess.run(command, input=stdin, capture_output=True, timeout=TIMEOUT_S, check=False)
+        except subprocess.TimeoutExpired as error:
+            output = (error.stdout or b"").decode(errors="replace")
+            raise CheckError(f"on {self.name}, timed out:\n{script}\n{output}") from error
 
     def run(self, script: str, stdin: bytes = b"", *, terminal: bool = False) -> str:
         result = self.attempt(script, stdin, terminal=terminal)

@@ -24,6 +24,7 @@ from guest import IMAGE, CheckError, Guest, require, wait_for
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 OUTPUT = ROOT / "tests/output/systemd"
+PACKAGES = OUTPUT / "packages"
 # A debug build reads these folders at run time.
 ASSETS = ["node/pages/assets", "node/texts/languages"]
 CONFIG = "/etc/marquee/node.toml"
@@ -67,20 +68,27 @@ def configure(guest: Guest, sections: str) -> None:
     guest.run(f"cat >>{CONFIG}", f"\n{sections}".encode())
 
 
+def create_disk(label: str, *options: str) -> Path:
+    disk = OUTPUT / f"{label}.img"
+    disk.touch()
+    subprocess.run(["/sbin/mke2fs", "-q", "-t", "ext4", "-L", label, *options, disk, "2G"], check=True)
+    return disk
+
+
 class Machines:
     def __init__(self, cleanup: contextlib.ExitStack) -> None:
         self._cleanup = cleanup
-        self._archive = OUTPUT / "archive.img"
-        subprocess.run(["/sbin/mke2fs", "-q", "-t", "ext4", "-L", "archive", self._archive, "1G"], check=True)
+        self._archive = create_disk("archive")
 
     def install(self, binary: Path, checkout: Path | None) -> None:
         """Installs the package once, on the disk that all machines start from."""
         report("building and installing the package")
-        build = [ROOT / "config/package/build", "--quick", "--binary", binary, "--output", OUTPUT / "package"]
+        # Symbols are more than half of a debug build.
+        subprocess.run(["strip", "-o", OUTPUT / "marquee", binary], check=True)
+        build = [ROOT / "config/package/build", "--quick", "--binary", OUTPUT / "marquee", "--output", PACKAGES]
         subprocess.run([str(word) for word in build], check=True, stdout=subprocess.DEVNULL)
-        guest = self._boot("template", IMAGE / "disk.img")
-        [package] = OUTPUT.glob("package/*.deb")
-        guest.write(f"target/package/{package.name}", package.read_bytes())
+        guest = self._boot("template", IMAGE / "disk.img", [create_disk("packages", "-d", str(PACKAGES))])
+        guest.run("mkdir -p target/package && mount LABEL=packages target/package")
         enter(guest, Manual("install.md", "## Debian package", "\n## ").take("apt install").splitlines()[-1])
         for name in ("provision", "smtp-session"):
             guest.write(name, (HERE / name).read_bytes())
@@ -95,18 +103,18 @@ class Machines:
 
     def start(self, name: str, *, is_server: bool) -> Guest:
         report(f"booting {name}")
-        guest = self._boot(name, OUTPUT / "template.img", is_server=is_server)
+        guest = self._boot(name, OUTPUT / "template.img", [self._archive] if is_server else [], is_server=is_server)
         # Nothing answers at the gateway's IP address.
         network = f"[Match]\nName=eth1\n[Network]\nAddress=192.0.2.{1 if is_server else 2}/24\nGateway=192.0.2.254\n"
         guest.write("/etc/systemd/network/eth1.network", network)
         guest.run("networkctl reload" + " && systemctl start mnt-archive.mount" * is_server)
         return guest
 
-    def _boot(self, name: str, image: Path, *, is_server: bool = False) -> Guest:
+    def _boot(self, name: str, image: Path, other_disks: list[Path], *, is_server: bool = False) -> Guest:
         disk = OUTPUT / f"{name}.img"
         subprocess.run(["cp", "--sparse=always", image, disk], check=True)
-        cable = ("server.socket", "venue.socket")
-        guest = Guest(name, [disk, self._archive], cable) if is_server else Guest(name, [disk], (cable[1], cable[0]))
+        cable = ("server.socket", "venue.socket") if is_server else ("venue.socket", "server.socket")
+        guest = Guest(name, [disk, *other_disks], cable)
         self._cleanup.callback(guest.cut_power)
         self._cleanup.callback(guest.save_journal)
         guest.wait_for_boot()
@@ -210,7 +218,7 @@ def make_test_sale(server: Guest, guide: Manual, performance: str) -> None:
     booking = buyer.call("/v1/bookings", {"hold_id": hold["id"], "hold_token": hold["token"]} | order)
     wait_until(server, "grep application/pdf /var/mail/buyer@example.com")
     buyer.call(f"/v1/bookings/{booking['id']}/cancellation", {}, f"X-Order-Token: {booking['token']}")
-    wait_until(server, "grep -i '^Subject:.*refund' /var/mail/buyer@example.com")
+    wait_until(server, "grep '^Subject: Tickets canceled' /var/mail/buyer@example.com")
     enter(server, guide.take("backup verify"))
 
 
@@ -315,8 +323,8 @@ def main() -> None:
     except CheckError as error:
         sys.exit(f"{error}\nThe logs are in {OUTPUT}.")
     finally:
-        for disk in OUTPUT.glob("*.img"):
-            disk.unlink()
+        for large_file in [*OUTPUT.glob("*.img"), *OUTPUT.glob("**/marquee*")]:
+            large_file.unlink()
     report("every ticket survived a reboot and the loss of the server")
 
 
