@@ -7,8 +7,10 @@ use std::time::Duration;
 use super::{Group, GroupResources, ProposeError};
 use crate::machine::Machine;
 
-/// The delay before trying again to lock a state machine that is in use.
-const LOCK_RETRY_DELAY: Duration = Duration::from_millis(1);
+/// The delays before trying again to lock a state machine that is in use. They grow, because hundreds of callers wait
+/// during an overload, and their attempts would take CPU time from the state thread.
+const LOCK_RETRY_DELAY_MIN: Duration = Duration::from_millis(1);
+const LOCK_RETRY_DELAY_MAX: Duration = Duration::from_millis(100);
 
 impl<M: Machine> Group<M> {
     /// Like [`read_barrier`](Self::read_barrier), but also waits for the commands that were proposed before the call
@@ -41,13 +43,17 @@ impl<M: Machine> Group<M> {
     /// Calls `read` with the state machine, between two entries. It delays the state thread, so it must be quick.
     /// The machine may be ahead of a [`snapshot`](Self::snapshot), but only by entries that Raft has committed.
     pub async fn inspect<T>(&self, read: impl FnOnce(&M) -> T) -> T {
+        let mut applied = self.inner.lasting.marks.applied.subscribe();
+        let mut delay = LOCK_RETRY_DELAY_MIN;
         loop {
             // Do not block the runtime while a large entry is applied.
             if let Some(running) = self.inner.lasting.receiver.running.try_lock() {
                 let machine: &dyn Any = &*running.machine;
                 return read(machine.downcast_ref().expect("the group was opened with an `M`"));
             }
-            tokio::time::sleep(LOCK_RETRY_DELAY).await;
+            // The lock is usually free just after an entry has been applied.
+            let has_applied = tokio::time::timeout(delay, applied.changed()).await.is_ok();
+            delay = if has_applied { LOCK_RETRY_DELAY_MIN } else { (delay * 4).min(LOCK_RETRY_DELAY_MAX) };
         }
     }
 }
