@@ -4,7 +4,7 @@
 //! Three nodes are in regions, and the fourth is a box office with a solo group. One venue is in the solo
 //! group and has a branch in a region. The other venue is in a region and has a branch at the box office.
 //! Branches and takeovers are handled by the production workers, and random runs have self-repair turned on.
-//! A run with a promotion also sells a [season](super::season) at the box office's venue.
+//! A run with a promotion also sells a season at the box office's venue.
 //!
 //! | Module | Contents |
 //! |---|---|

@@ -9,7 +9,7 @@
 //! One scripted buyer returns tickets of the same order just before and after each rollback, so two refunds have
 //! the same number unless a reconciliation comes between them.
 //!
-//! A run with one restore also sells a [season](super::season) at a third venue, and adopts its lost purchases. The leader's
+//! A run with one restore also sells a season at a third venue, and adopts its lost purchases. The leader's
 //! last state stands in for the archive.
 //!
 //! | Module | Contents |
