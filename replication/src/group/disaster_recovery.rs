@@ -250,6 +250,7 @@ fn force_running_replica<'a>(
         if survivors.get(&node).is_none_or(|planned| planned.last_term != position.last_term) {
             return Ok(false);
         }
+        let _restart = inner.restarts.begin();
         startup::stop_engine(&engine).await?;
         let found = lasting.store.log_metadata(group.0).map_err(store_error)?;
         let index = position.committed.max(*lasting.marks.applied.borrow());

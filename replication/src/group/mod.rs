@@ -28,6 +28,7 @@ mod options;
 mod proposer;
 mod quorum;
 mod read_barrier;
+mod restarts;
 mod snapshot;
 mod stalls;
 mod startup;
@@ -81,6 +82,7 @@ pub use self::options::{ClockStatus, GroupOptions, Timeouts, timeouts_for_round_
 use self::proposer::{ProposerCounters, QueuedCommand};
 pub use self::quorum::{Quorum, VoterCount};
 use self::read_barrier::BarrierWaiter;
+use self::restarts::Restarts;
 use self::snapshot::SnapshotReceiver;
 pub use self::snapshot::TableSet;
 use self::state::{GroupState, GroupStatus, WriteGate};
@@ -142,6 +144,7 @@ struct GroupInner {
     engine: ArcSwap<RaftEngine>,
     /// Held while the Raft instance is being restarted or closed.
     changing: tokio::sync::Mutex<()>,
+    restarts: Restarts,
     /// The task that compares this replica's state with the other replicas.
     comparing: Mutex<Option<JoinHandle<()>>>,
 }
@@ -369,9 +372,10 @@ impl<M: Machine> Group<M> {
         }
         self.wait_for_clock_quorum().await?;
         let (answer, answered) = oneshot::channel();
-        self.push_command(QueuedCommand { command, raises_to, answer })?;
+        let explain = self.inner.restarts.error_mapper();
+        self.push_command(QueuedCommand { command, raises_to, answer }).map_err(explain)?;
         // The proposer always responds, unless the runtime shuts down first.
-        let answer = answered.await.unwrap_or(Err(ProposeError::OutcomeUnknown))?;
+        let answer = answered.await.unwrap_or(Err(ProposeError::OutcomeUnknown)).map_err(explain)?;
         Ok(*answer.downcast().expect("the group was opened with an `M`"))
     }
 
@@ -404,11 +408,12 @@ impl<M: Machine> Group<M> {
             return Ok(());
         }
         let (reader, read) = oneshot::channel();
+        let explain = self.inner.restarts.error_mapper();
         self.inner.engine.load().readers.try_send(reader).map_err(|refused| match refused {
             mpsc::error::TrySendError::Full(_) => ProposeError::Overloaded,
-            mpsc::error::TrySendError::Closed(_) => ProposeError::Stopped,
+            mpsc::error::TrySendError::Closed(_) => explain(ProposeError::Stopped),
         })?;
-        read.await.unwrap_or(Err(ProposeError::Stopped))?;
+        read.await.unwrap_or(Err(ProposeError::Stopped)).map_err(explain)?;
         self.wait_until_confirmed().await
     }
 

@@ -21,6 +21,7 @@ use super::log::GroupLog;
 use super::members::Members;
 use super::network::{ActiveReplica, GroupNetwork, PeerClientFactory};
 use super::proposer::{Proposer, ResponseDispatcher};
+use super::restarts::Restarts;
 use super::snapshot::{SnapshotInstaller, SnapshotReceiver};
 use super::state::{GroupState, GroupStatus, WriteGate, open_machine};
 use super::{
@@ -117,6 +118,7 @@ async fn open(
                 lasting,
                 engine: ArcSwap::from_pointee(engine),
                 changing: tokio::sync::Mutex::default(),
+                restarts: Restarts::default(),
                 comparing: Mutex::default(),
             });
             *inner.comparing.lock() =
@@ -266,6 +268,7 @@ pub(super) async fn restart_engine(
     let options = GroupOptions { timeouts, ..engine.options.clone() };
     let group = options.id;
     options.raft_config()?;
+    let _restart = inner.restarts.begin();
     stop_engine(&engine).await?;
     let lasting = &inner.lasting;
     if let Some(StagedState { progress, since, own }) = renewed {

@@ -1,14 +1,14 @@
 //! Tests of the commit pipeline, from proposal to response.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use marquee_replication::{
-    DatabaseFile, Group, GroupError, GroupId, GroupNetwork, GroupOptions, ProposeError, Store, StoreError,
-    StoreFailure, inspect_state,
+    DatabaseFile, Group, GroupError, GroupId, GroupNetwork, GroupOptions, OfflineEntry, ProposeError, Store,
+    StoreError, StoreFailure, inspect_state,
 };
 
 use crate::journal::{
@@ -169,6 +169,35 @@ async fn sole_voter_completes_a_large_entry_before_it_starts_the_next_batch() {
     }
     assert_eq!(waiting, 3);
     drop(has_begun);
+    group.close().await;
+    store.close().await.unwrap();
+}
+
+#[tokio::test]
+async fn requests_during_a_raft_restart_find_no_leader() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::open(store_options(folder.path())).unwrap();
+    let options = group_options(&ManualClock::default());
+    let node = options.node;
+    let machine = JournalMachine::new(GroupId(1));
+    let group = Group::open_or_create(&store, &GroupNetwork::standalone(), options, machine).await.unwrap();
+    let mut leader = group.watch_leader();
+    leader.wait_for(|view| view.is_home).await.unwrap();
+    let survivors = BTreeMap::from([(node, group.recovery_position().unwrap())]);
+    let entry = OfflineEntry { now_ms: 0, level: group.level(), commands: vec!["forced".into()] };
+
+    // The first poll stops Raft, which stays stopped until the next poll.
+    let mut restart = Box::pin(group.force_sole_voter(&survivors, &entry));
+    assert!((&mut restart).now_or_never().is_none());
+    leader.wait_for(|view| !view.is_home).await.unwrap();
+    let no_leader = ProposeError::NotHome { home: None };
+    assert_eq!(group.propose(Bytes::from_static(b"meanwhile")).await, Err(no_leader));
+    assert_eq!(group.read_barrier().await, Err(no_leader));
+
+    // An abandoned restart leaves the group stopped, as a failed one does.
+    drop(restart);
+    assert_eq!(group.propose(Bytes::from_static(b"late")).await, Err(ProposeError::Stopped));
+    assert_eq!(group.read_barrier().await, Err(ProposeError::Stopped));
     group.close().await;
     store.close().await.unwrap();
 }
