@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use futures_util::future::select_all;
 use http_body_util::Full;
 use marquee_config::Settings;
 use marquee_ledger::audit::audit;
@@ -355,6 +356,16 @@ async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u6
         }
     }
 
+    // The stored entries can be applied before any leader is elected.
+    for group in committed.keys() {
+        let elections = survivors.iter().map(|survivor| {
+            let replica = survivor.app().replica.context().replica(*group).unwrap();
+            let mut leader = replica.group().watch_leader();
+            Box::pin(async move { leader.wait_for(|view| view.is_home).await.is_ok() })
+        });
+        let (is_elected, ..) = with_timeout(&format!("a leader of {group}"), select_all(elections)).await;
+        assert!(is_elected, "{group} has stopped");
+    }
     let address = survivors[0].address;
     let token = format!("Bearer {}", sign_in(address).await);
     for told in recording.told["orders"].as_array().unwrap() {
