@@ -68,6 +68,15 @@ pub enum RecordDifference {
     Subscribers(PackageId, Vec<(String, u64)>),
 }
 
+impl CardVersion {
+    /// Returns the sum of the listed changes that staff made to the balance, in minor units.
+    fn staff_total(&self) -> i128 {
+        let by_staff = [CardEvent::Corrected, CardEvent::PaidOut, CardEvent::Reimported];
+        let changes = self.changes.iter().filter(|change| by_staff.contains(&change.event));
+        changes.map(|change| i128::from(change.amount)).sum()
+    }
+}
+
 impl UnmergedRecord {
     /// Returns the id of the card or the series, as text.
     #[must_use]
@@ -155,8 +164,11 @@ impl Reader<'_> {
         let common = other.changes.iter().zip(&current.changes).take_while(|(one, two)| one == two).count();
         other.changes.drain(..common);
         current.changes.drain(..common);
+        // The balances match if one history paid out or corrected the amount that the other spent.
+        let lacks_staff_change = other.staff_total() != 0 && other.staff_total() != current.staff_total();
         // An adopted card expires later, because its term begins at the adoption.
-        let differs = other.suffix != current.suffix
+        let differs = lacks_staff_change
+            || other.suffix != current.suffix
             || other.balance != current.balance
             || other.is_blocked != current.is_blocked
             || other.expires_at_ms > current.expires_at_ms;

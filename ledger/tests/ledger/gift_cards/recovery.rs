@@ -34,7 +34,7 @@ fn change(shop: &mut Shop, card: CardId, what: &str, seat: u32) {
         "replace" => CardAction::Replace(card, Secret(2)),
         "block" => CardAction::SetBlocked(card, true),
         "correct" => CardAction::Correct(card, BalanceCorrection::new(1_500, 900)),
-        "pay out" => CardAction::PayOut(card, CardPayout::new(1_500, 400)),
+        "pay out" => CardAction::PayOut(card, CardPayout::new(1_500, 1_000)),
         _ => panic!("{what}"),
     };
     shop.staff(action).unwrap();
@@ -48,7 +48,7 @@ fn side(card: &CardVersion) -> Side {
 fn a_card_is_listed_if_adopting_the_purchases_leaves_it_different() {
     use CardEvent::{Blocked, Corrected, Issued, PaidOut, Replaced, Spent};
     let unchanged = || Some((1_500, Vec::new()));
-    let cases: [(&str, &str, Option<Listed>); 10] = [
+    let cases: [(&str, &str, Option<Listed>); 11] = [
         ("sell", "nothing", None),
         ("spend", "nothing", None),
         ("nothing", "block", None),
@@ -56,7 +56,8 @@ fn a_card_is_listed_if_adopting_the_purchases_leaves_it_different() {
         ("replace", "nothing", Some(((1_500, vec![Replaced]), unchanged()))),
         ("block", "nothing", Some(((1_500, vec![Blocked]), unchanged()))),
         ("correct", "nothing", Some(((900, vec![Corrected]), unchanged()))),
-        ("pay out", "nothing", Some(((1_100, vec![PaidOut]), unchanged()))),
+        ("pay out", "nothing", Some(((500, vec![PaidOut]), unchanged()))),
+        ("pay out", "spend", Some(((500, vec![PaidOut]), Some((500, vec![Spent]))))),
         ("spend", "spend", Some(((500, vec![Spent]), Some((-500, vec![Spent, Spent]))))),
         ("spend", "replace", Some(((500, vec![Spent]), Some((500, vec![Replaced, Spent]))))),
     ];
