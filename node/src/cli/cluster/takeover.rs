@@ -286,6 +286,12 @@ fn format_decisions(told: &ConflictsBody, venue: u32) -> String {
             text.push_str(&format!("Free its seats to keep it, or run `{command} --refund {order}`.\n"));
         }
     }
+    if !text.is_empty() && open.iter().any(|open| open.verdict.as_deref() == Some("keep")) {
+        text.push_str(
+            "Decide before the doors open: the other tickets of the same purchase (\"keep, in progress\") do not \
+             admit until you do.\n",
+        );
+    }
     if !open.is_empty() {
         text + &format!(
             "Orders that are still being paid or merged need no decision. Check them with `{command}`.\n"
@@ -482,6 +488,10 @@ mod tests {
         assert!(!words.contains("--refund"), "the order can still be merged: {words}");
         told.conflicts[0].objection = Some("1 of the seats are taken".to_owned());
         assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --refund ord_1`"));
+        assert!(!format_conflicts(&told).contains("do not admit"));
+        told.conflicts[1].end = None;
+        told.conflicts[1].verdict = Some("keep".to_owned());
+        assert!(format_conflicts(&told).contains("do not admit until you do"));
         told.conflicts[0].origin = "changed".to_owned();
         assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --dismiss ord_1`"));
         told.conflicts.clear();
