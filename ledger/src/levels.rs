@@ -197,6 +197,9 @@ pub const ADDED_DATES: Level = Level(21);
 /// From this feature level on, staff can swap a package's date for another event, and move a subscriber to other seats.
 pub const SUBSCRIBER_MOVES: Level = Level(21);
 
+/// From this feature level on, an exchange hold that staff placed is extended by up to a day.
+pub const EXCHANGE_LINKS: Level = Level(21);
+
 /// From this feature level on, a till's return records the earlier refunds that it pays out.
 pub const OWED_PAYOUTS: Level = Level(21);
 

@@ -140,3 +140,22 @@ fn a_late_payment_swaps_the_tickets_only_before_the_deadline() {
         assert_eq!((theater.capture(new), theater.valid([old, new])), (status, valid));
     }
 }
+
+#[test]
+fn an_exchange_that_staff_started_is_extended_by_a_day_but_not_into_the_performance() {
+    let extension_minutes = |level, by, minutes_to_start: u64| {
+        let mut theater = Theater::new();
+        theater.0.level = level;
+        theater.0.now_ms = SHOW_START_MS - minutes_to_start * 60_000;
+        let old = theater.buy(&[0]);
+        let held = theater.hold(ExchangeRequest { by, ..request(old, PERFORMANCE, &[10]) }).unwrap();
+        let extend = Command::ExtendHold { hold: held.hold, secret: fixture::secret_for("swap") };
+        let Ok(Outcome::Extended { expires_at_ms }) = theater.apply(extend) else { panic!() };
+        (expires_at_ms - held.expires_at_ms) / 60_000
+    };
+    assert_eq!(extension_minutes(levels::EXCHANGE_LINKS, SUPPORT, 5_000), 24 * 60);
+    assert_eq!(extension_minutes(levels::EXCHANGE_LINKS, SUPPORT, 100), 60);
+    assert_eq!(extension_minutes(levels::EXCHANGE_LINKS, SUPPORT, 20), 5);
+    assert_eq!(extension_minutes(levels::EXCHANGE_LINKS, None, 5_000), 5);
+    assert_eq!(extension_minutes(levels::CARDS, SUPPORT, 5_000), 5);
+}

@@ -334,7 +334,7 @@ fn deadline_ms(basket: &Basket, now_ms: u64) -> u64 {
     let pace = &details.performance.sale.pace;
     // A waiting list offer lasts until shortly before the performance while its e-mail is unsent.
     let is_long = hold.expires_at_ms > now_ms + pace.hold_ms + pace.extension_ms;
-    if basket.is_standalone && is_long && !hold.is_reservation() {
+    if basket.is_standalone && is_long && !hold.is_reservation() && hold.exchange.is_none() {
         return offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms);
     }
     basket.lines.iter().map(|line| line.hold.expires_at_ms).min().unwrap_or(now_ms)

@@ -30,6 +30,11 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
         staff.submit(&seats, chosen.header("location"), &[("where", ""), ("concession", "adult")]).await;
     let review = staff.follow(&held).await;
     assert!(body_text(&review).contains("The buyer pays $25.00"), "{}", body_text(&review));
+    let hold = field_value(&review, "hold");
+    assert!(body_text(&review).contains("data-testid=\"extend\""));
+    let extended = staff.submit(&review, &path, &[("hold", &hold), ("extend", "yes")]).await;
+    let review = staff.follow(&extended).await;
+    assert!(!body_text(&review).contains("data-testid=\"extend\""));
     let link = field_value(&review, "payment_link");
     let link = &link[link.find("/checkout/").unwrap()..];
     let checkout_path = link.split('?').next().unwrap();

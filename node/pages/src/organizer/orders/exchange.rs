@@ -7,7 +7,8 @@ use marquee_http::Problem;
 use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::history::Actor;
-use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome};
+use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome, levels};
+use marquee_services::office::office_level;
 use marquee_services::selling::use_cases::{self, ActingAs, EXCHANGE_PERMISSIONS, OrderInput};
 use marquee_texts::FormattedTime;
 use serde::Deserialize;
@@ -27,6 +28,7 @@ struct ReviewPage {
     /// The URL at which the buyer pays. `None` if nothing is due.
     payment_link: Option<String>,
     has_gateway: bool,
+    can_extend: bool,
     until: FormattedTime,
     request: String,
 }
@@ -59,6 +61,7 @@ pub(in crate::organizer) async fn show_exchange(
         return Ok(redirect_to(&organizer.order_path(id)));
     };
     let path = format!("/checkout/{hold_id}?key={}", guest_tokens::encode(hold.secret));
+    let level = office_level(&organizer.page_context.app.replica, hold.performance.office());
     let page = ReviewPage {
         frame: organizer.order_page_layout(),
         back: organizer.order_path(id),
@@ -67,13 +70,14 @@ pub(in crate::organizer) async fn show_exchange(
             .ok_or_else(Problem::hold_expired)?,
         payment_link: (hold.amount_due() > 0).then(|| organizer.page_context.absolute_url(&path)),
         has_gateway: organizer.page_context.app.replica.context().has_gateway(),
+        can_extend: !hold.extended && level >= levels::EXCHANGE_LINKS,
         until: organizer.localizer.format_time(hold.expires_at_ms, &details.zone),
         request: random_token(),
     };
     organizer.page_context.render(&page)
 }
 
-/// Holds new seats. If the form names a hold, completes the exchange or releases the hold instead.
+/// Holds new seats. If the form names a hold, completes the exchange, or extends or releases the hold.
 pub(in crate::organizer) async fn submit_exchange(
     page_context: PageContext,
     Id(id): Id<OrderId>,
@@ -106,6 +110,10 @@ pub(in crate::organizer) async fn submit_exchange(
     if find_field(&posted.form, "release").is_some() {
         use_cases::release_hold(&organizer.page_context.context(), key, hold_id, Some(hold.secret)).await?;
         return Ok(redirect_to(&format!("{back}/exchange")));
+    }
+    if find_field(&posted.form, "extend").is_some() {
+        use_cases::extend_hold(&organizer.page_context.context(), key, hold_id, Some(hold.secret)).await?;
+        return Ok(redirect_to(&format!("{back}/exchange?hold={hold_id}")));
     }
     // Without a payment method, the ledger rejects an exchange for which money is due.
     let input = OrderInput::new(storefront.bookings_url());
