@@ -70,6 +70,9 @@ pub struct OrderRecords {
     /// The buyer's message on the gift cards or passes that the order sold.
     #[serde(default)]
     pub card_message: String,
+    /// The due date on the order's invoice, if that is issued and unpaid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invoice_due_at_ms: Option<u64>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -89,6 +92,7 @@ impl OrderRecords {
             None
         };
         let extension = ledger.order_extension(order.id)?;
+        let invoice = if order.receivable() > 0 { ledger.current_document(order.id)? } else { None };
         Ok(Self {
             cancellation,
             used: ledger.used_tickets(order)?,
@@ -97,6 +101,7 @@ impl OrderRecords {
             answer_changes: ledger.answer_changes(order.id)?,
             package: extension.package,
             card_message: extension.card_message,
+            invoice_due_at_ms: invoice.and_then(|invoice| invoice.payment.due_at_ms),
             state: PurchaseView::new(order, level, || ledger.purchase_state(order.id))?.state().cloned(),
             purchase: purchase.map(|PurchaseRecord { id, orders, payments }| WirePurchase {
                 id,

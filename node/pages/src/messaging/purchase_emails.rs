@@ -86,7 +86,7 @@ impl MessageComposer {
         content.dates.footer.push(format!("{}: {}", texts.t("booking-number"), purchase.number()));
         self.add_actions(texts, &loaded, &mut content);
         if notice == OrderNotice::Booked {
-            content.receipt = self.receipt(texts, purchase)?.map(Box::new);
+            content.receipt = self.receipt(texts, purchase).await?.map(Box::new);
         }
         let attachments = self.attach_tickets(texts, &loaded, &mut content).await?;
         content.paragraphs.extend(loaded.describe_other_dates(texts));

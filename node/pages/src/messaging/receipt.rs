@@ -62,7 +62,7 @@ impl EmailReceipt {
 
 impl MessageComposer {
     /// Returns `None` after a cancellation or an exchange, because the order as it was placed no longer matches the tickets.
-    pub(crate) fn receipt(
+    pub(crate) async fn receipt(
         &self,
         texts: Texts,
         purchase: &PurchaseDetails,
@@ -72,6 +72,7 @@ impl MessageComposer {
         if tickets.any(|ticket| ticket.status == TicketStatus::Cancelled) {
             return Ok(None);
         }
+        let invoices = self.describe_invoices(texts, purchase).await?;
         let leading = purchase.leading_item();
         let taxes = self.0.selling.tax_descriptions(&leading.performance);
         let summary = OrderSummary::for_orders(texts, &purchase.orders(), order.currency, &taxes);
@@ -99,7 +100,7 @@ impl MessageComposer {
         let mut notes: Vec<String> = Vec::new();
         notes.extend(order.pricing.is_none().then(|| texts.t("order-lines-not-recorded").into_owned()));
         notes.push(format!("{}: {}", texts.t("payment"), describe_payment(texts, order)));
-        notes.extend(describe_invoices(texts, purchase));
+        notes.extend(invoices);
         notes.extend(merge_terms(terms));
         let has_document =
             self.0.replica.feature_level() >= levels::ORDER_LINES && order.can_have_documents();
@@ -118,6 +119,33 @@ impl MessageComposer {
             }),
         }))
     }
+
+    /// States the amount due of each unpaid invoice, and its due date once the invoice is issued.
+    async fn describe_invoices(
+        &self,
+        texts: Texts,
+        purchase: &PurchaseDetails,
+    ) -> Result<Vec<String>, Problem> {
+        let has_several = purchase.items.iter().any(|item| item.order.has_own_invoice());
+        let mut lines = Vec::new();
+        for item in &purchase.items {
+            if item.order.receivable() <= 0 {
+                continue;
+            }
+            let amount = texts.money(item.order.receivable(), item.order.currency);
+            lines.push(if has_several {
+                texts.with2("email-invoice-due-for", "item", format_item(texts, item), "amount", amount)
+            } else {
+                texts.with("email-invoice-due", "amount", amount)
+            });
+            let records = self.fetch_records(item.order.id).await?;
+            if let Some(due_at_ms) = records.and_then(|records| records.invoice_due_at_ms) {
+                let due = texts.format_time(due_at_ms, &item.performance.zone, 0);
+                lines.push(format!("{}: {}", texts.t("invoicing-due-date"), due.date));
+            }
+        }
+        Ok(lines)
+    }
 }
 
 impl EmailArtwork {
@@ -135,21 +163,6 @@ impl EmailArtwork {
         let alt = if image.alt.is_empty() { &event.facts.title } else { &image.alt };
         Self { url: format!("{origin}/pictures/{}/{served}.jpg", image.hash), alt: alt.clone(), width }
     }
-}
-
-/// States the amount due of each unpaid invoice. Its due date is on the invoice.
-fn describe_invoices(texts: Texts, purchase: &PurchaseDetails) -> Vec<String> {
-    let has_several = purchase.items.iter().any(|item| item.order.has_own_invoice());
-    let unpaid = purchase.items.iter().filter(|item| item.order.receivable() > 0);
-    let lines = unpaid.map(|item| {
-        let amount = texts.money(item.order.receivable(), item.order.currency);
-        if has_several {
-            texts.with2("email-invoice-due-for", "item", format_item(texts, item), "amount", amount)
-        } else {
-            texts.with("email-invoice-due", "amount", amount)
-        }
-    });
-    lines.collect()
 }
 
 /// Returns a row for each ticket type and price, before discounts.

@@ -213,6 +213,8 @@ impl Outbox {
             self.0.replica.context().traces.resolve(order.id, order.secret);
         }
         let unchecked = self.hide_erased_buyers(&mut orders).await;
+        // Invoices go first, because a confirmation states the due date.
+        let mut left = self.issue_invoices(some, &orders).await;
         let queues_email = self.0.replica.context().queues_email();
         let drafted = some
             .iter()
@@ -248,9 +250,8 @@ impl Outbox {
             drafted.iter().filter(|(_noticed, draft)| is_told(draft)).map(|(noticed, _draft)| *noticed);
         let told: Vec<&NotificationTask> = told.collect();
         // E-mails go before webhooks, because customers are waiting for their tickets.
-        let mut left = self.queue_webhook_events(told.iter().copied(), &orders, silence).await;
+        left.extend(self.queue_webhook_events(told.iter().copied(), &orders, silence).await);
         left.extend(self.queue_refund_alerts(some, &orders, silence).await);
-        left.extend(self.issue_invoices(some, &orders).await);
         let finished = told.iter().map(|noticed| noticed.number).filter(|number| !left.contains(number));
         let finished: Vec<u64> = finished.collect();
         if finished.len() < some.len() {

@@ -114,6 +114,7 @@ impl Season {
             Payment::GiftCard => purchase.money.card_balance = PAYING_CARD_BALANCE - purchase.total(),
         }
         checks::delivers_purchase(&confirmation, &purchase);
+        assert_eq!(confirmation.text.contains("Due date: "), purchase.money.due > 0, "{}", confirmation.text);
         purchase
     }
 
