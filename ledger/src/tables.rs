@@ -15,7 +15,7 @@
 //! | `ledger_turnovers` | performance u128 | [`SalesTotals`](crate::sales_totals::SalesTotals), once counting has started |
 //! | `ledger_outbox` | task number u64 | [`OutboxTask`] |
 //! | `ledger_calls` | order u128 | [`GatewayCall`](crate::gateway_calls::GatewayCall)s: the order's gateway call log |
-//! | `ledger_offices` | scope and kind u128, item u128 | tills, doors and allotments: see `office/rows.rs` |
+//! | `ledger_offices` | scope and kind u128, item u128 | box offices, and all records without a table of their own: see `office/rows.rs` |
 //! | `ledger_standings` | venue u32 | [`MigrationState`]: migration state of a venue, followed by the decision about its move or the cursors of its deletion |
 //! | `ledger_notes` | venue u32, log index u64 | keys of the rows that an entry wrote during a migration |
 //! | `ledger_conflicts` | venue u32, order u128 | [`Conflict`](crate::migration::Conflict) left by a forced takeover |

@@ -1,5 +1,6 @@
-//! Storage layout for box offices. All records share one table, so a log entry opens, and a migration copies,
-//! only one.
+//! Storage layout of the office table. Despite its name, it stores every ledger record that has no table of its
+//! own, such as order extensions, gift cards and documents, as well as those of box offices. They share one
+//! table, so a log entry opens, and a migration copies, only one.
 //!
 //! A key has two big-endian parts: the id of a *scope*, with its ordinal byte replaced by the record kind,
 //! and an *item* number. The comments in the `kinds!` list below give the scope and item of each kind.
