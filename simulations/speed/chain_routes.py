@@ -61,6 +61,7 @@ QUERIES = {
         "all_performances=true&q={name}",
         "q={booking_number}",
     ],
+    "/v1/offices/{id}/customers": ["q={name}", "q=nobodyatall"],
     "/organizer/events/{id}/bulk-edit": ["upcoming=yes&venue={venues}"],
     "/operator/seller-payments": ["organization={organizations}"],
     "/organizer/packages/new": ["venue={venues}"],
@@ -96,6 +97,16 @@ def create_series(node: ChainNode, event: str, hall: str) -> str:
     return node.owner.create("/v1/packages", name="Classics", performance_ids=dates, prices=[price], renewal=renewal)
 
 
+def import_subscriber(node: ChainNode, series: str) -> str:
+    """Returns the id of the new subscriber's renewal."""
+    path = f"/v1/packages/{series}"
+    date = node.owner.get(path).json()["remaining_performance_ids"][0]
+    seat = node.owner.get(f"/v1/performances/{date}/seats").json()["seats"][0]
+    row = f"Ada Abbott,ada@example.org,{seat['section']},{seat['row']},{seat['number']}"
+    node.owner.api.send("POST", f"{path}/subscriber-imports", f"Name,E-mail,Section,Row,Seat\n{row}").json()
+    return str(node.owner.get(f"{path}/renewals").json()["items"][0]["id"])
+
+
 def create_gift_card(node: ChainNode, venue: str) -> str:
     """Puts gift cards on sale, and issues one."""
     amounts = {"min_amount": 1000, "max_amount": 9000}
@@ -119,6 +130,7 @@ class Visitor:
         customer.api.send("PUT", "/v1/accounts/me/lists/Favorites/link")
         past_week = period(today() - timedelta(1), 7)
         map_accounts(node, past_week)
+        series = create_series(node, sample["event"], venue["halls"][0])
         # A path's parameter gets the value for the segment before it.
         self._values = {
             **dict.fromkeys(["venues", "theaters"], venue["id"]),
@@ -139,12 +151,13 @@ class Visitor:
             "halls": venue["halls"][0],
             "help": re.findall(r'href="/help/([\w-]+)', customer.get("/help").text())[0],
             "offices": venue["office"],
-            "packages": create_series(node, sample["event"], venue["halls"][0]),
+            "packages": series,
             "people": quote(customer.get(event_path).json()["performers"][0]),
             "performances": sample["performance"],
             "price-lists": node.owner.create("/v1/price-lists", name="Matinees", terms={}),
             "promo-codes": "FRIEND",
             "receipts": venue["closing_receipt"],
+            "renewals": import_subscriber(node, series),
             "tickets": sample["ticket"],
             "tills": venue["till"],
             "past_week": past_week,
