@@ -23,6 +23,8 @@ pub(crate) struct Diagnostics {
     pub(crate) clock_needs_confirmation: bool,
     /// Ids of the peers that the node considers alive.
     pub(crate) live_peers: Vec<u64>,
+    /// Whether the node's own or inherited settings turn the payment gateway off.
+    pub(crate) has_no_gateway: bool,
     /// `None` unless the node is a confined box office.
     pub(crate) box_office: Option<BoxOfficeStatus>,
 }
@@ -55,6 +57,7 @@ impl Diagnostics {
             clock_correction_ms: keeper.correction_ms(),
             clock_needs_confirmation: keeper.needs_confirmation(),
             live_peers,
+            has_no_gateway: app.replica.context().is_gateway_turned_off(),
             box_office: app.is_confined_box_office().then(|| BoxOfficeStatus::collect(app)),
         }
     }

@@ -204,7 +204,8 @@ def set_up(server: Guest, guide: Manual) -> None:
     configure(server, guide.take("[cluster.archive]"))
     enter(server, guide.take("ReadWritePaths"))
     enter(server, guide.take("account create"), f"{PASSWORD}\n")
-    enter(server, guide.take("systemctl enable"))
+    started = enter(server, guide.take("systemctl enable"))
+    require(not re.search(r"warning +(ports|file-limit|archive) ", started), "doctor ignores the unit's settings")
     enter(server, guide.take("mail check"))
     server.run("grep 'DKIM-Signature' /var/mail/ops@example.com")
 

@@ -239,8 +239,9 @@ enum Command {
     /// Check a node and its machine, and explain how to fix each problem.
     ///
     /// Checks files, permissions, data directory, disk, fsync speed, ports, clock, file limit, certificates,
-    /// peers, payment gateway and SMTP servers. Run it as the node's user; the node may be running or stopped.
-    /// It changes nothing, sends no e-mail and takes at most ten seconds. Exits with 3 if a check fails.
+    /// peers, payment gateway, SMTP servers and the archive's directory. Run it as the node's user; the node may be
+    /// running or stopped. It changes nothing, sends no e-mail and takes at most ten seconds. Exits with 3 if a check
+    /// fails.
     #[command(
         after_help = "Example:\n  runuser -u marquee -- marquee doctor --config /etc/marquee/node.toml"
     )]

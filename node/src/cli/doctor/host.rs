@@ -9,6 +9,7 @@ use marquee_cluster::timekeeper::MAX_CLOCK_JUMP_MS;
 use marquee_ledger::plural::counted;
 
 use super::report::Finding;
+use super::systemd::Unit;
 use super::{Process, Target};
 use crate::diagnostics::{Diagnostics, Listener, configured_listeners, open_files_max};
 
@@ -39,7 +40,7 @@ pub(super) fn check_ports(target: &Target) -> Vec<Finding> {
                     bound.push(socket);
                     Finding::ok(format!("{name} is free"))
                 }
-                Err(error) => explain_bind_error(&name, &listener, &error),
+                Err(error) => explain_bind_error(target, &name, &listener, &error),
             },
         });
     }
@@ -54,10 +55,13 @@ fn bind(listener: &Listener) -> io::Result<OwnedFd> {
     }
 }
 
-fn explain_bind_error(name: &str, listener: &Listener, error: &io::Error) -> Finding {
+fn explain_bind_error(target: &Target, name: &str, listener: &Listener, error: &io::Error) -> Finding {
     let (setting, port) = (&listener.setting, listener.address.port());
     if error.kind() == ErrorKind::PermissionDenied {
-        // The service may have the capability that this shell lacks.
+        if target.unit().is_some_and(Unit::can_bind_privileged_ports) {
+            return Finding::ok(format!("{name} is a privileged port, which marquee.service may bind"));
+        }
+        // Another service may have the capability that this shell lacks.
         let fix = "make sure that the service has AmbientCapabilities=CAP_NET_BIND_SERVICE";
         Finding::warning(format!("{name} is a privileged port, which this shell cannot bind"), fix)
     } else if error.kind() == ErrorKind::AddrInUse {
@@ -124,7 +128,10 @@ fn judge_clock(
 pub(super) fn check_file_limit(target: &Target) -> Vec<Finding> {
     let (process, limit) = match target.running() {
         Some(node) => ("the node", node.open_files_max),
-        None => ("this shell", open_files_max()),
+        None => match target.unit() {
+            Some(unit) => ("marquee.service", unit.open_files_max()),
+            None => ("this shell", open_files_max()),
+        },
     };
     let connections = target.settings.limits.connections;
     let wanted = u64::from(connections) + SPARE_FILES;

@@ -11,6 +11,7 @@ mod peers;
 mod report;
 mod services;
 mod storage;
+mod systemd;
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -23,6 +24,7 @@ use clap::Args;
 use marquee_config::{ExtendedSettings, Settings};
 
 use self::report::{Finding, Report, Status};
+use self::systemd::Unit;
 use super::{CliError, load_extended_settings, logging, output};
 use crate::control;
 use crate::diagnostics::Diagnostics;
@@ -36,7 +38,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 type Check = (&'static str, fn(&Target) -> Vec<Finding>);
 
 const FILES_CHECK: Check = ("files", files::check_files);
-const ALL_CHECKS: [Check; 13] = [
+const ALL_CHECKS: [Check; 14] = [
     ("node", check_node),
     FILES_CHECK,
     ("permissions", files::check_permissions),
@@ -50,6 +52,7 @@ const ALL_CHECKS: [Check; 13] = [
     ("peers", peers::check_peers),
     ("gateway", services::check_gateway),
     ("mail", services::check_mail),
+    ("archive", services::check_archive),
 ];
 
 #[derive(Debug, Args)]
@@ -68,6 +71,7 @@ struct Target {
     settings: Settings,
     extended: ExtendedSettings,
     process: OnceLock<Process>,
+    unit: OnceLock<Option<Unit>>,
 }
 
 /// The state of the node's process, according to its control socket.
@@ -80,7 +84,13 @@ enum Process {
 
 impl Target {
     fn new(config: &Path, settings: Settings, extended: ExtendedSettings) -> Arc<Self> {
-        Arc::new(Self { config: config.to_owned(), settings, extended, process: OnceLock::new() })
+        Arc::new(Self {
+            config: config.to_owned(),
+            settings,
+            extended,
+            process: OnceLock::new(),
+            unit: OnceLock::new(),
+        })
     }
 
     fn data_dir(&self) -> &Path {
@@ -90,6 +100,11 @@ impl Target {
     /// Queries the node on first use.
     fn process(&self) -> &Process {
         self.process.get_or_init(|| query_node(self.data_dir()))
+    }
+
+    /// Queries systemd on first use.
+    fn unit(&self) -> Option<&Unit> {
+        self.unit.get_or_init(|| Unit::load(&self.config)).as_ref()
     }
 
     fn running(&self) -> Option<&Diagnostics> {

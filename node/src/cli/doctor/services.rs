@@ -1,10 +1,14 @@
-//! Checks of the payment gateway and the SMTP servers, through the clients that the node uses.
+//! Checks of the payment gateway and the SMTP servers, through the clients that the node uses, and of the archive.
+
+use std::path::Path;
 
 use marquee_cluster::identity::ClusterMembership;
 use marquee_config::{GatewayKind, Mail, MailServer, Settings};
 use marquee_mail::MailerConfigError;
 use marquee_payments::{GatewayError, PaymentGateway};
+use rustix::fs::{Access, access};
 
+use super::files::nearest_existing;
 use super::report::Finding;
 use super::{Target, request, unreachable_status};
 use crate::cli::format_error_chain;
@@ -12,7 +16,8 @@ use crate::node::{OpenError, build_email_sender, build_gateways};
 
 /// Lists the gateway's latest events, which needs the API key and changes nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
-    if target.extended.has_no_gateway {
+    // Only a running node knows that it inherits the setting.
+    if target.extended.has_no_gateway || target.running().is_some_and(|node| node.has_no_gateway) {
         return vec![Finding::ok("turned off, so the shop takes no card payments")];
     }
     let payments = &target.settings.cluster.payments;
@@ -64,6 +69,27 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
         findings.push(Finding::warning(detail, fix));
     }
     findings
+}
+
+/// Checks that the node can write to the directory of its continuous backup. A bucket is not contacted.
+pub(super) fn check_archive(target: &Target) -> Vec<Finding> {
+    let archive = &target.settings.cluster.archive;
+    let Some(location) = &archive.location else { return Vec::new() };
+    if archive.bucket().is_some() || is_confined(target) {
+        return Vec::new();
+    }
+    let directory = Path::new(location);
+    // The final `.` fails unless the path is a directory.
+    let existing = nearest_existing(directory).join(".");
+    vec![if let Err(error) = access(existing.as_path(), Access::WRITE_OK | Access::EXEC_OK) {
+        let fix = "mount the storage, and make this a directory that the node's user can write";
+        Finding::failed(format!("cannot write to {location}: {error}"), fix)
+    } else if directory.is_absolute() && target.unit().is_some_and(|unit| !unit.can_write(directory)) {
+        let fix = format!("run `systemctl edit marquee`, and add ReadWritePaths=-{location} to [Service]");
+        Finding::warning(format!("{location} is not among the writable paths of marquee.service"), fix)
+    } else {
+        Finding::ok(format!("{location} is writable"))
+    }]
 }
 
 /// Returns whether the node is a confined box office, which uses the providers of full nodes.
@@ -130,7 +156,34 @@ fn explain_setup_error(error: &OpenError, section: &str) -> Finding {
 
 #[cfg(test)]
 mod tests {
+    use marquee_config::ExtendedSettings;
+
     use super::*;
+    use crate::cli::doctor::Process;
+    use crate::cli::doctor::report::Status;
+    use crate::diagnostics::Diagnostics;
+
+    #[test]
+    fn the_archive_needs_a_writable_directory() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("file"), "").unwrap();
+        let status = |name: &str| {
+            let mut settings = Settings::default();
+            settings.cluster.archive.location = Some(folder.path().join(name).display().to_string());
+            let target = Target::new(Path::new("node.toml"), settings, ExtendedSettings::default());
+            check_archive(&target)[0].status
+        };
+        assert_eq!([status("new"), status("file/archive")], [Status::Ok, Status::Failed]);
+    }
+
+    #[test]
+    fn a_node_that_inherits_no_gateway_gets_no_warning_about_test_cards() {
+        let target = Target::new(Path::new("node.toml"), Settings::default(), ExtendedSettings::default());
+        let node = Diagnostics { has_no_gateway: true, ..Diagnostics::default() };
+        assert!(target.process.set(Process::Running(node)).is_ok());
+        let statuses: Vec<Status> = check_gateway(&target).iter().map(|finding| finding.status).collect();
+        assert_eq!(statuses, [Status::Ok]);
+    }
 
     #[test]
     fn an_invalid_smtp_url_is_reported_without_its_password() {
