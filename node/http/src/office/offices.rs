@@ -102,6 +102,8 @@ struct OfficePerformance {
     add_ons: Vec<OfficeAddOn>,
     /// The cause that donations go to; null if the performance accepts none.
     donation: Option<String>,
+    /// False if a payment link could not be paid, because there is no gateway and no bank transfer.
+    accepts_payment_link: bool,
 }
 
 /// A product that is sold with tickets.
@@ -275,6 +277,7 @@ async fn list_office_performances(
             prices: prices.collect(),
             add_ons: add_ons.collect(),
             donation: list.rules.donation.as_ref().map(|donation| donation.name.clone()),
+            accepts_payment_link: app.selling.accepts_payment_link(&[performance.id]),
         });
     }
     Ok(axum::Json(PagedList::new(items, dates.last().filter(|_last| dates.len() == page.limit))))

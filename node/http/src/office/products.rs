@@ -115,6 +115,8 @@ pub(super) struct OfficeSubscriber {
     package_name: String,
     /// Whether the name only resembles the search.
     is_similar: bool,
+    /// False if a payment link could not be paid, because there is no gateway and no bank transfer.
+    accepts_payment_link: bool,
 }
 
 /// A subscriber's seat or standing ticket.
@@ -271,6 +273,7 @@ impl TillRenewal {
 impl OfficeSubscriber {
     pub(super) fn new(app: &App, texts: Texts, found: SubscriberMatch) -> Result<Self, Problem> {
         Ok(Self {
+            accepts_payment_link: app.selling.accepts_payment_link(&found.package.definition.performances),
             renewal: TillRenewal::new(app, texts, &found.package, found.renewal)?,
             package_id: found.package.id,
             package_name: found.package.definition.name,

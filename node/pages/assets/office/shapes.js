@@ -24,6 +24,7 @@
  * @property {{price_category: string, concession: string, concession_name: string, amount: number}[]} prices
  * @property {{key: string, name: string, amount: number, max_per_order: number, remaining?: number}[]} add_ons
  * @property {?string} donation the cause
+ * @property {boolean} [accepts_payment_link]
  */
 
 /**
@@ -69,7 +70,7 @@
 
 /** @typedef {{id: string, name: string, min_events: ?number, has_renewals: boolean, performance_ids: string[], prices: Performance["prices"], renewal?: Renewal}} Package */
 /** @typedef {{id: string, name: string, email?: string, seats: {id: string, place: string, concession: string}[]}} Renewal */
-/** @typedef {Renewal & Partial<Customer> & {package_id: string, package_name: string}} Subscriber */
+/** @typedef {Renewal & Partial<Customer> & {package_id: string, package_name: string, accepts_payment_link?: boolean}} Subscriber */
 /** @typedef {{phone?: string, address?: string, note?: string}} Contact */
 /** @typedef {{name: string, email: ?string, contact: Contact, is_similar?: boolean}} Customer */
 /** @typedef {{url: string, email: string, expires_at: string, is_queued: boolean}} PaymentLink */

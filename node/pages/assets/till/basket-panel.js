@@ -68,7 +68,8 @@ export class BasketPanel {
     this.clear.disabled = !this.last.hidden && basket.package === null;
     this.reserve.disabled = !sells || reservation !== null || back !== null;
     this.link.disabled = !sells;
-    this.link.hidden = back !== null || this.reserve.hidden;
+    const performanceIds = sells ? basket.allItems().flatMap(({ sale }) => sale ?? []).map((sale) => sale.performance_id) : [basket.date?.id];
+    this.link.hidden = back !== null || this.reserve.hidden || !this.counter.acceptsLink(performanceIds);
     this.add.hidden = back !== null;
     this.credit.hidden = sells || !back?.tickets.length;
     this.types.disabled = !this.list.querySelector("select");

@@ -5,7 +5,8 @@ import { t } from "../texts.js";
 
 /** @import { Booking, Package, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
 /** @typedef {Place & {concession: string}} Line */
-/** @typedef {{title: string, details: string[], price: number, package?: ?Package, reservation?: ?Reservation, sale?: object | object[], card?: object}} BasketItem */
+/** @typedef {{performance_id?: string}} Seats a selection or reservation, as the API takes it */
+/** @typedef {{title: string, details: string[], price: number, package?: ?Package, reservation?: ?Reservation, sale?: Seats | Seats[], card?: object}} BasketItem */
 
 export class Basket {
   /** @type {Performance | undefined} */

@@ -68,6 +68,11 @@ export class Counter {
     till.watch();
   }
 
+  /** Without a gateway, a payment link needs a bank transfer for each performance. @param {(string | undefined)[]} performanceIds */
+  acceptsLink(performanceIds) {
+    return !this.dates.some((date) => date.accepts_payment_link === false && performanceIds.includes(date.id));
+  }
+
   /** Says something until the clerk does the next thing. @param {string} kind @param {string} words */
   tell(kind, words) {
     this.notices.replaceChildren(notice(kind, words));

@@ -48,10 +48,9 @@ export function reservationEntry(counter, reservation, changed) {
     ? [reservation.performanceLabel, tickets(reservation.places.length)]
     : [...labels, tickets(parts.flatMap(({ places }) => places).length), t("till-reserved-until", { when: when(office, reservation.expires_at) })];
   const call = reservation.call_reason && texts.word("till-call", reservation.call_reason);
-  const actions = [
-    button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation, labels))),
-    button(t("till-link-send"), () => askForLink(counter, reservation)),
-  ];
+  const link = button(t("till-link-send"), () => askForLink(counter, reservation));
+  link.hidden = !counter.acceptsLink(parts.map((part) => part.performance_id));
+  const actions = [button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation, labels))), link];
   return entry(reservation.name, [reservation.package_name, ...content, reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, reservation.contact?.note, call],
     ...(isCancelled ? [] : actions), button(t("till-release"), release));
 }

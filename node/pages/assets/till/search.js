@@ -123,5 +123,7 @@ function subscriberEntry(counter, subscriber) {
     await renew(counter, packages.find(({ id }) => id === subscriber.package_id), subscriber);
   };
   const details = [subscriber.is_similar && t("till-similar"), subscriber.package_name, ...subscriber.seats.map(({ place }) => place), ...contactWords(subscriber), subscriber.contact?.note];
-  return entry(subscriber.name, details, button(t("till-renew"), start), button(subscriber.email ? t("till-link-send") : t("till-link-show"), () => askForRenewalLink(counter, subscriber.package_id, subscriber)));
+  const link = button(subscriber.email ? t("till-link-send") : t("till-link-show"), () => askForRenewalLink(counter, subscriber.package_id, subscriber));
+  link.hidden = subscriber.accepts_payment_link === false;
+  return entry(subscriber.name, details, button(t("till-renew"), start), link);
 }

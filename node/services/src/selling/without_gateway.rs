@@ -46,7 +46,8 @@ impl SalesService {
     }
 
     /// Returns whether the recipient of a payment link for these performances can pay it, even without a gift card.
-    pub(crate) fn accepts_payment_link(&self, performances: &[PerformanceId]) -> bool {
+    #[must_use]
+    pub fn accepts_payment_link(&self, performances: &[PerformanceId]) -> bool {
         performances
             .iter()
             .filter_map(|id| self.options_without_gateway(*id))
