@@ -44,6 +44,7 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "no-quorum" => (CRITICAL, "advice-recover"),
         "solo-away" => (CRITICAL, "advice-box-office"),
         "venue-frozen" => (CRITICAL, "advice-frozen-venue"),
+        "move-waiting" => (NOTICE, "advice-waiting-move"),
         "move-cancel-pending" => (NOTICE, "advice-pending-cancellation"),
         "removal-unfinished" => (WARNING, "advice-finish-removal"),
         "commits-stalled" => (CRITICAL, "advice-runbook"),
@@ -192,6 +193,16 @@ pub(super) fn frozen_venue_finding(venue: u32, source: GroupId, destination: Gro
     HealthFinding {
         venue: Some(venue),
         ..new_finding("venue-frozen", "finding-venue-frozen", &named).with_group(&source)
+    }
+}
+
+/// Builds the finding for a move whose source is an offline box office.
+pub(super) fn waiting_move_finding(venue: u32, source: GroupId, destination: GroupId) -> HealthFinding {
+    let source = source.to_string();
+    let named = [("group", source.as_str()), ("venue", &venue.to_string()), ("to", &destination.to_string())];
+    HealthFinding {
+        venue: Some(venue),
+        ..new_finding("move-waiting", "finding-move-waiting", &named).with_group(&source)
     }
 }
 

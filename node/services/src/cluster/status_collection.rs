@@ -94,10 +94,8 @@ pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usi
     }
     findings.extend(health_checks::check_sellers(&context.copy.read(), services.replica().clock_ms()));
     findings.extend(frozen_venues(context, &view).boxed().await);
-    let cancellations = waiting_cancellations(services).await.into_iter();
-    findings.extend(
-        cancellations.map(|(venue, source)| health_checks::pending_cancellation_finding(venue, source)),
-    );
+    let cancellations = waiting_cancellations(services).await;
+    findings.extend(waiting_moves(services, &view, &cancellations));
     let problems = placement_problems(services, &cluster.groups).await;
     findings.extend(problems.iter().map(health_checks::placement_finding));
     findings.extend(services.health().findings(services, &cluster));
@@ -173,6 +171,28 @@ async fn frozen_venues(context: &NodeContext, view: &DirectoryView) -> Vec<Healt
         is_stuck.then(|| health_checks::frozen_venue_finding(placement.venue, placement.group, destination))
     });
     checks.buffered(MAX_CONCURRENT_QUERIES).filter_map(std::future::ready).collect().await
+}
+
+/// Reports the moves and the `cancellations` that wait for an offline box office.
+fn waiting_moves(
+    services: &dyn NodeServices,
+    view: &DirectoryView,
+    cancellations: &BTreeMap<u32, GroupId>,
+) -> Vec<HealthFinding> {
+    let mut findings = Vec::new();
+    for (venue, source) in cancellations {
+        findings.push(health_checks::pending_cancellation_finding(*venue, *source));
+    }
+    for placement in view.placements().values() {
+        if let Some(destination) = placement.moving_to
+            && placement.takeover_in_progress().is_none()
+            && !cancellations.contains_key(&placement.venue)
+            && services.is_box_office_only(placement.venue)
+        {
+            findings.push(health_checks::waiting_move_finding(placement.venue, placement.group, destination));
+        }
+    }
+    findings
 }
 
 /// Returns the venues whose move has a pending cancellation, each with the group that it waits for. The result is empty

@@ -79,14 +79,17 @@ async fn a_cancellation_waits_for_an_offline_source_and_reverses_a_handover() {
     cluster.trio.close().await;
 }
 
-/// Asserts whether the move's progress and the cluster status report a pending cancellation.
+/// Asserts whether the move's progress and the cluster status report a pending cancellation, which replaces the
+/// notice about the waiting move.
 async fn assert_pending(cluster: &BoxOfficeCluster, is_pending: bool) {
     let path = format!("/v1/cluster/venues/{}/move", cluster.on_sale.venue);
     let progress = cluster.send_as_operator(1, "GET", &path, &Value::Null).await.json();
     assert_eq!(progress["cancellation_waits_for"], json!(is_pending.then_some("g3")), "{progress}");
     let status = cluster.send_as_operator(1, "GET", "/v1/cluster", &Value::Null).await.json();
-    let mut notices = status["notices"].as_array().unwrap().iter();
-    assert_eq!(notices.any(|notice| notice["code"] == "move-cancel-pending"), is_pending, "{status}");
+    let has = |code: &str| status["notices"].as_array().unwrap().iter().any(|notice| notice["code"] == code);
+    assert_eq!(has("move-cancel-pending"), is_pending, "{status}");
+    let is_halted = progress["halted"] == "the box office of g3 is offline";
+    assert_eq!(has("move-waiting"), is_halted && !is_pending, "{status}");
 }
 
 async fn assert_takeover_keeps_all_sales(has_standby: bool) {
