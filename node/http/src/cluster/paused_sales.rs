@@ -26,6 +26,9 @@ pub struct SalesPausesBody {
     pub venues: Vec<SalesPauseBody>,
     /// Ids of the groups that did not respond.
     pub unreachable_groups: Vec<String>,
+    /// Whether the payment gateway is turned off, so that no payment for a lost order can still arrive.
+    #[serde(default)]
+    pub has_no_gateway: bool,
 }
 
 /// A venue whose online sales are paused.
@@ -59,7 +62,8 @@ pub(super) async fn list_sales_pauses(
     let catalog = app.replica.catalog_cache().read();
     let names: BTreeMap<u32, &str> =
         catalog.venues_all().map(|venue| (venue.id.partition(), venue.facts.name.as_str())).collect();
-    let mut body = SalesPausesBody::default();
+    let has_no_gateway = !app.replica.context().has_gateway();
+    let mut body = SalesPausesBody { has_no_gateway, ..SalesPausesBody::default() };
     for (group, pauses) in groups {
         match pauses {
             Ok(pauses) => body.venues.extend(pauses.iter().map(|pause| SalesPauseBody {

@@ -23,7 +23,8 @@ pub(super) async fn reopen(
     if json {
         output::json(&result);
     } else {
-        output::text(&client.options.complete(&format_reopening(&result)));
+        let has_no_gateway = fetch_pauses(client).await.is_ok_and(|pauses| pauses.has_no_gateway);
+        output::text(&client.options.complete(&format_reopening(&result, has_no_gateway)));
     }
     let is_everywhere = result.groups.iter().all(|group| group.error.is_none());
     Ok(if is_everywhere { ExitCode::SUCCESS } else { ExitCode::FAILURE })
@@ -52,16 +53,32 @@ pub(in crate::cli) fn format_pauses(pauses: &SalesPausesBody) -> String {
     text
 }
 
-fn format_reopening(result: &SalesReopeningBody) -> String {
+fn format_reopening(result: &SalesReopeningBody, has_no_gateway: bool) -> String {
     let venues: u32 = result.groups.iter().map(|group| group.venues).sum();
     let failures = result.groups.iter().filter_map(|group| {
         let (id, error) = (&group.group, group.error.as_ref()?);
         Some(format!("{id} may still be paused: {error}. Run this command again when it has a leader.\n"))
     });
     let failures: String = failures.collect();
+    let late_payments = if has_no_gateway {
+        ""
+    } else {
+        "Run `marquee payments reconcile` tomorrow, because a buyer can still pay for a lost order until then.\n"
+    };
     format!(
         "Venues whose online sales were reopened: {venues}\n{failures}`marquee payments list` shows the refunds that you \
-         owe, and `marquee cluster status` any remaining problem. If you take card payments online, run \
-         `marquee payments reconcile` tomorrow, because a buyer can still pay for a lost order until then.\n"
+         owe, and `marquee cluster status` any remaining problem.\n{late_payments}"
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_gateway_needs_another_reconciliation() {
+        let text = |has_no_gateway| format_reopening(&SalesReopeningBody::default(), has_no_gateway);
+        assert!(text(false).contains("payments reconcile"));
+        assert!(!text(true).contains("payments reconcile"));
+    }
 }
