@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use marquee_http::{Problem, kinds};
 use marquee_ledger::PerformanceId;
-use marquee_ledger::pricing::Reduction;
+use marquee_ledger::pricing::{Percent, Reduction};
 use marquee_ledger::promo_codes::CodeAccess;
 use marquee_services::selling::hall::HallMap;
 use marquee_state::catalog::entity::Performance;
@@ -70,6 +70,16 @@ impl LinkedCode {
 
     pub(super) fn has_held_back_seats(&self) -> bool {
         self.access.as_ref().is_some_and(|access| !access.held_back_seats.is_empty())
+    }
+
+    /// Returns whether the code reduces one of these prices to zero.
+    pub(super) fn gives_free_tickets(&self, table: &PriceTable) -> bool {
+        let reduction = self.access.as_ref().and_then(|access| access.discount.reduction);
+        reduction.is_some_and(|reduction| match reduction {
+            Reduction::Percent(off) => off == Percent::WHOLE,
+            Reduction::Amount(off) => table.prices.iter().any(|price| price.amount <= off),
+            Reduction::SetPrice(price) => price == 0,
+        })
     }
 
     /// Returns the prices with the types that the code unlocks, or `None` without a valid code.

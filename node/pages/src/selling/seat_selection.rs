@@ -309,7 +309,10 @@ fn build_page(
     let limit = tickets_per_hold(&page_context.app, &details.performance);
     // Availability is checked below, because a promo code can unlock seats.
     let state = SaleState::of(&page_context.app, &details.performance, false, now_ms);
-    let closed = sales_closed_notice(texts, &details, now_ms, on_sale_from_ms, state);
+    // Free tickets need no gateway.
+    let is_open_to_code = state == SaleState::BoxOffice && code.gives_free_tickets(&table);
+    let closed = sales_closed_notice(texts, &details, now_ms, on_sale_from_ms, state)
+        .filter(|_notice| !is_open_to_code);
     let is_soon = state == SaleState::NotYet && now_ms < on_sale_from_ms;
     let is_box_office_only = closed.is_none() && page_context.app.is_box_office_only(id.partition());
     let is_sold_out =

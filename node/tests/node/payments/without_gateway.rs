@@ -12,6 +12,7 @@ use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::spending::issue;
 use crate::messaging::transactional_email::start_with_mail;
 use crate::selling::checkout_page::{add_performance, assert_shows, submit};
+use crate::selling::promo_codes::manage;
 use crate::selling::season_pages::wait_until;
 use crate::web::pages::{Browser, body_text, field_value};
 
@@ -96,6 +97,12 @@ async fn shop_offers_what_can_be_paid_or_points_to_the_box_office() {
     assert!(!body_text(&page).contains("Every sale is a test"));
     let page = guest.get(&format!("/events/{}", show.event)).await;
     assert_shows(&page, 200, &["Box office only", "schema.org/InStoreOnly"]);
+    for (code, percent, is_closed) in [("HALF", 50, true), ("GUEST", 100, false)] {
+        let form = json!({"code": code, "percent_off": percent});
+        assert_eq!(manage(&show, "POST", "", form).await.status, 201);
+        let page = guest.get(&format!("/performances/{}?code={code}", show.performance)).await;
+        assert_eq!(body_text(&page).contains("Please buy them at the box office"), is_closed, "{code}");
+    }
 
     let terms = json!({"pay_later": {"days": 7, "max_tickets": 4, "instructions": "Our bank"}});
     let seats = Box::pin(add_performance(&show, &terms)).await;

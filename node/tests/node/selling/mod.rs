@@ -14,7 +14,7 @@ pub(crate) mod order_imports;
 mod order_input;
 pub(crate) mod order_lines;
 mod phone_orders;
-mod promo_codes;
+pub(crate) mod promo_codes;
 mod redirect_reads;
 mod repeated_checkout;
 pub(crate) mod season_pages;
