@@ -345,3 +345,18 @@ test("a theater's clerk answers five calls from the search box", async (t) => {
     await shows(top(), "Prefers matinees");
   });
 });
+
+test("the till offers no payment link that could not be paid", async () => {
+  await till.route(/\/v1\/offices\/[^/]+\/performances/, async (route) => {
+    const json = await (await route.fetch()).json();
+    for (const performance of json.items) performance.accepts_payment_link = false;
+    await route.fulfill({ json });
+  });
+  await till.reload();
+  await till.locator("[data-testid=live][data-state=live]").waitFor();
+  const link = till.getByRole("button", { name: "Payment link", exact: true });
+  assert.equal(await link.count(), 0);
+  await press(till, "1");
+  await till.getByRole("button", { name: "Cash", exact: true, disabled: false }).waitFor();
+  assert.equal(await link.count(), 0);
+});

@@ -60,6 +60,8 @@ async fn no_order_or_payment_link_waits_for_a_card_payment() {
 
     let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
     let clerk = [("authorization", bearer.as_str())];
+    let at_till = show.get(&format!("/v1/offices/{}/performances", show.performance.office()), &clerk).await;
+    assert_eq!(at_till.json()["items"][0]["accepts_payment_link"], false);
     let form = json!({"selection": {"seats": [show.seat_id(2).await]}, "name": "Eve"});
     let reservation = show.post(&show.performance_path("reservations"), &clerk, &form).await.json();
     let link = format!("/v1/reservations/{}/payment-link", reservation["id"].as_str().unwrap());
