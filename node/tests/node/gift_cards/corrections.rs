@@ -89,6 +89,25 @@ async fn corrections_and_payouts_are_checked_audited_and_end_the_refund_of_the_s
 }
 
 #[tokio::test]
+async fn a_search_finds_a_card_behind_more_cards_than_one_query_examines() {
+    let show = Box::pin(SalesFixture::open()).await;
+    assert_eq!(import(&show, "", "Code,Balance\nK7QM-2XPA-9RTD,50\n").await.status, 200);
+    let rows: Vec<String> = (0..20_000).map(|row| format!("K7QM-2XPA-{row:05},1")).collect();
+    let file = format!("Code,Balance\n{}", rows.join("\n"));
+    loop {
+        let imported = import(&show, "", &file).await;
+        assert_eq!(imported.status, 200, "{imported:?}");
+        if imported.json()["complete"] == true {
+            break;
+        }
+    }
+    let path = format!("venues/{}/gift-card-searches", venue(&show));
+    let found = Seller::of_fixture(&show).ok("POST", &path, json!({"code": "9RTD"})).await;
+    assert_eq!(found["items"][0]["balance"], 5_000, "{found}");
+    show.close().await;
+}
+
+#[tokio::test]
 async fn expired_cards_are_listed_exported_extended_and_written_off() {
     let show = Box::pin(SalesFixture::open()).await;
     let file = "Code,Balance,Valid until\nK7QM-2XPA-1001,5,2020-01-01\nK7QM-2XPA-1002,7,2020-01-01\n\
