@@ -83,6 +83,7 @@ struct ReplicaInner {
     failed_refunds: FailedRefundCache,
     operators: Mutex<accounts::OperatorCache>,
     pending_keys: pending_keys::PendingKeys,
+    key_lookups: pending_keys::KeyLookups,
 }
 
 /// Options for opening a replica.
@@ -145,6 +146,7 @@ impl Replica {
             failed_refunds: FailedRefundCache::default(),
             operators: Mutex::default(),
             pending_keys: pending_keys::PendingKeys::default(),
+            key_lookups: Mutex::default(),
         }));
         replica.0.context.add_replica(replica.clone());
         Ok(replica)

@@ -3,11 +3,13 @@
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, VecDeque};
 
+use futures_util::FutureExt;
 use marquee_compile_once::compile_once;
 use marquee_ledger::RequestKey;
-use marquee_state::machine::{Command, LogAnswer, LogCommand};
+use marquee_state::machine::{Command, GroupStateMachine, LogAnswer, LogCommand};
 use marquee_state::partition::Partition;
 use parking_lot::Mutex;
+use tokio::sync::oneshot;
 
 use super::{Failure, Replica, from_propose_error};
 
@@ -25,6 +27,9 @@ struct KeyTable {
     /// The keys of commands whose caller gave up or learned no outcome, oldest first.
     abandoned: VecDeque<u128>,
 }
+
+/// The venues and keys whose callers wait for the state machine, each with the channel for its result.
+pub(super) type KeyLookups = Mutex<Vec<(u32, RequestKey, oneshot::Sender<bool>)>>;
 
 /// A proposed command's key. Dropping it without [`finish`](Self::finish) marks the command as abandoned.
 pub(super) struct PendingKey<'a> {
@@ -52,7 +57,29 @@ impl Replica {
             group.read_barrier().await
         };
         barrier.map_err(|error| from_propose_error(self.0.id, error))?;
-        Ok(group.inspect(|machine| machine.is_key_unused(venue, key)).await)
+        let (sender, receiver) = oneshot::channel();
+        let is_first = {
+            let mut lookups = self.0.key_lookups.lock();
+            lookups.push((venue, key, sender));
+            lookups.len() == 1
+        };
+        // During an overload, hundreds of callers find the state machine in use. One task waits for all of them.
+        if self.look_up_keys().now_or_never().is_none() && is_first {
+            let replica = self.clone();
+            tokio::spawn(async move { replica.look_up_keys().await });
+        }
+        receiver.await.map_err(|_dropped| Failure::Overloaded)
+    }
+
+    async fn look_up_keys(&self) {
+        let look_up = |machine: &GroupStateMachine| {
+            let lookups = std::mem::take(&mut *self.0.key_lookups.lock());
+            for (venue, key, sender) in lookups {
+                // The caller may have given up.
+                _ = sender.send(machine.is_key_unused(venue, key));
+            }
+        };
+        self.0.group.inspect(look_up).await;
     }
 }
 
