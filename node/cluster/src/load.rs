@@ -39,6 +39,8 @@ pub struct LoadShedder {
     pub connections: Gauge,
     /// Holds and checkouts that this node is handling as a leader.
     pub purchases: Gauge,
+    /// The holds among them that were turned away, and only wait for the check of their idempotency key.
+    pub turned_away: Gauge,
     /// 0 means no limit.
     purchases_max: AtomicU32,
     requests: Gauge,
@@ -104,7 +106,7 @@ impl LoadShedder {
     #[must_use]
     pub fn is_over_purchase_limit(&self) -> bool {
         let max = self.purchases_max.load(Ordering::Relaxed) as usize;
-        max > 0 && self.purchases.count() > max
+        max > 0 && self.purchases.count().saturating_sub(self.turned_away.count()) > max
     }
 
     /// Returns the number of classes that are being shed.

@@ -98,6 +98,7 @@ pub async fn admit_hold(
             .with_extension("position", position)
             .retry_after(Duration::from_secs(retry_seconds)),
     };
+    let _turned_away = load.turned_away.enter();
     if let Some(key) = key
         && !context.selling().is_new_request(performance.partition(), key).await?
     {
