@@ -4,6 +4,7 @@
 //! and reaches only callers who have just been given the same recommendations.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use axum::http::{HeaderValue, header};
@@ -31,7 +32,8 @@ pub(super) struct FeedBodies(Cache<Key, Arc<CompressedFeed>>);
 
 struct CompressedFeed {
     gzip: Bytes,
-    built_ms: u64,
+    /// The last time at which the figures were current.
+    checked_ms: AtomicU64,
     figures: Vec<Figures>,
 }
 
@@ -47,19 +49,25 @@ impl FeedBodies {
     pub(super) fn respond(&self, app: &App, feed: Recommendations) -> Result<Response, Problem> {
         let key = (feed.revision, feed.near.map(|(_point, by)| by));
         let now_ms = app.now_ms();
-        if let Some(cached) = self.0.get(&key)
-            && (now_ms.abs_diff(cached.built_ms) < LIST_TTL_MS || cached.figures == read_figures(app, &feed))
+        let cached = self.0.get(&key);
+        if let Some(cached) = &cached
+            && now_ms.abs_diff(cached.checked_ms.load(Ordering::Relaxed)) < LIST_TTL_MS
         {
             return Ok(gzip_response(cached.gzip.clone()));
         }
         let figures = read_figures(app, &feed);
+        if let Some(cached) = cached.filter(|cached| cached.figures == figures) {
+            cached.checked_ms.store(now_ms, Ordering::Relaxed);
+            return Ok(gzip_response(cached.gzip.clone()));
+        }
         let json = encode_json(&FeedBody::new(app, feed))?;
         let Some(gzip) = Encoder::JsonGzip.compress(&json) else {
             return Ok((PRIVATE_JSON_HEADERS, json).into_response());
         };
         // The compressor's buffer is as large as the JSON, so the cache keeps only its content.
         let gzip = Bytes::copy_from_slice(&gzip);
-        self.0.insert(key, Arc::new(CompressedFeed { gzip: gzip.clone(), built_ms: now_ms, figures }));
+        let checked_ms = AtomicU64::new(now_ms);
+        self.0.insert(key, Arc::new(CompressedFeed { gzip: gzip.clone(), checked_ms, figures }));
         Ok(gzip_response(gzip))
     }
 }

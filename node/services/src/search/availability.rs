@@ -55,11 +55,15 @@ impl AvailabilityLookup {
     }
 
     pub(super) fn has_available_seats(&self, performance: PerformanceId) -> bool {
-        self.spread
-            .availability(performance)
-            .is_none_or(|availability| availability.is_scheduled && availability.free > 0)
-            && !self.selling.is_online_sale_stopped(performance)
+        has_free_seats(&self.spread, performance) && !self.selling.is_online_sale_stopped(performance)
     }
+}
+
+/// Returns whether a performance is scheduled and not sold out. Unknown availability counts as available.
+pub(super) fn has_free_seats(spread: &PublicCache, performance: PerformanceId) -> bool {
+    spread
+        .availability(performance)
+        .is_none_or(|availability| availability.is_scheduled && availability.free > 0)
 }
 
 /// Returns the lowest starting price of a performance and of those of its event in the venue's other halls at that time.

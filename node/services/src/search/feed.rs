@@ -12,7 +12,7 @@ use moka::sync::Cache;
 
 use super::SearchError;
 use super::account_cache::{Activity, MAX_AGE};
-use super::availability::AvailabilityLookup;
+use super::availability::{AvailabilityLookup, has_free_seats};
 use super::recommendations::{Recommendation, SearchArea, TasteProfile};
 use crate::organizations::storefronts::Shop;
 use crate::{NodeServices, Problem, RequestContext, kinds};
@@ -144,11 +144,12 @@ impl PicksCache {
     }
 }
 
+/// Checks only the clock and the seats. A suspension or a payment block changes the catalog's generation.
 fn are_all_available(node: &dyn NodeServices, picked: &[Recommendation]) -> bool {
-    let availability = AvailabilityLookup::new(node);
+    let spread = &node.replica().context().spread;
     let now_ms = node.replica().clock_ms();
     picked.iter().all(|Recommendation { performance, .. }| {
-        now_ms < performance.schedule.starts_at_ms && availability.has_available_seats(performance.id)
+        now_ms < performance.schedule.starts_at_ms && has_free_seats(spread, performance.id)
     })
 }
 
