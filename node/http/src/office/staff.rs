@@ -49,8 +49,10 @@ pub(super) struct AuthorizedStaff {
 
 /// Returns the member key in the request's bearer token, if there is one.
 pub(crate) fn parse_member_key(headers: &HeaderMap) -> Option<MemberKey> {
-    let (scheme, token) = headers.get(header::AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
-    token.trim().parse().ok().filter(|_key| scheme.eq_ignore_ascii_case("bearer"))
+    // Every signed-in request passes here three times, and `to_str` checks a long access token byte by byte.
+    let value = std::str::from_utf8(headers.get(header::AUTHORIZATION)?.as_bytes()).ok()?;
+    let (scheme, token) = value.split_once(' ')?;
+    token.trim_ascii().parse().ok().filter(|_key| scheme.eq_ignore_ascii_case("bearer"))
 }
 
 impl StaffCredentials {
