@@ -467,12 +467,12 @@ impl ForwardedRequest<'_> {
         }
     }
 
-    /// Replaces the advice about a failover, which a box office does not have.
+    /// Names the cause if the leader is an offline box office, which has no failover.
     fn explain_missing_leader(&self, problem: Problem) -> Problem {
         if !self.front.app.is_box_office_only(self.owner.venue()) {
             return problem;
         }
-        problem.detail("The request was not processed, because the venue's box office is offline. Retry when it is back.")
+        problem.detail("The venue's box office is offline.")
     }
 
     fn reject(&self, problem: Problem) -> Response {

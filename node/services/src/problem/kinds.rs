@@ -519,8 +519,7 @@ kinds! {
         "Try again later; the ticket is valid without the wallet. The provider's response is in the \
          node's log.";
     NOT_HOME = 503 "not-home", "No leader is available for this request",
-        "The request was not processed. A failover may be in progress; retry after the time in the \
-         Retry-After header.";
+        "The request was not processed. Retry after the time in the Retry-After header.";
     VENUE_OFFLINE = 503 "venue-offline", "The venue is offline",
         "The request was not processed. Tickets are only sold at the venue's box office until it reconnects.";
     RESULT_INCOMPLETE = 503 "result-incomplete", "The result would be incomplete",
