@@ -36,7 +36,7 @@ pub struct SalesPausesBody {
 #[schema(as = ClusterSalesPause)]
 #[non_exhaustive]
 pub struct SalesPauseBody {
-    /// The venue's number.
+    /// The venue's number, or 0 for the promo codes of events.
     pub venue: u32,
     /// The venue's name.
     pub name: String,
@@ -60,8 +60,10 @@ pub(super) async fn list_sales_pauses(
     caller.require(Role::Operator)?;
     let groups = paused_sales::list_pauses(&app.replica).await;
     let catalog = app.replica.catalog_cache().read();
-    let names: BTreeMap<u32, &str> =
+    let mut names: BTreeMap<u32, &str> =
         catalog.venues_all().map(|venue| (venue.id.partition(), venue.facts.name.as_str())).collect();
+    // A rollback also pauses the partition that stores events.
+    names.entry(0).or_insert("(promo codes of events)");
     let has_no_gateway = !app.replica.context().has_gateway();
     let mut body = SalesPausesBody { has_no_gateway, ..SalesPausesBody::default() };
     for (group, pauses) in groups {

@@ -62,7 +62,8 @@ pub(in crate::cli) fn format_steps(
     } else if is_paused && (days > result.days || result.needs_another_run()) {
         steps.push(format!("Run `{reconcile}`, which books lost refunds and lists lost payments."));
     }
-    let missing = pauses.venues.iter().filter(|pause| !at_offices.contains(&pause.venue));
+    // Number 0 stands for the promo codes of events, and has no till.
+    let missing = pauses.venues.iter().filter(|pause| pause.venue != 0 && !at_offices.contains(&pause.venue));
     let missing: Vec<_> =
         missing.map(|pause| format!("{} {:?}", pause.venue, pause.name.replace('`', "'"))).collect();
     if !missing.is_empty() {
@@ -179,8 +180,8 @@ mod tests {
     use super::*;
 
     fn pauses(since: &str) -> SalesPausesBody {
-        let venues =
-            [7, 8].map(|venue| json!({"venue": venue, "name": "", "lost_since": since, "restored": false}));
+        let venues = [0, 7, 8]
+            .map(|venue| json!({"venue": venue, "name": "", "lost_since": since, "restored": false}));
         serde_json::from_value(json!({"venues": venues, "unreachable_groups": []})).unwrap()
     }
 
