@@ -46,7 +46,9 @@ export async function prepareDemo(node) {
   const booking = await book(await signedIn(node, "customer"), performance, { best_available: { quantity: 2 } });
   await sellSome(node.url, performance);
   const office = await organizer("GET", `/v1/offices/${venue}`);
-  return { node, organizer, cinema, venueWithHistory, largeShow, event, performance, booking, office };
+  let renewals;
+  const season = () => (renewals ??= openRenewals(node));
+  return { node, organizer, cinema, venueWithHistory, largeShow, event, performance, booking, office, season };
 }
 
 /** @type {Scene[]} */
@@ -155,13 +157,13 @@ export const SCENES = [
   },
   {
     name: "season-ticket", viewport: { width: 1200, height: 1100 },
-    open: async (page, { node }) => page.goto(`/packages/${(await openRenewals(node)).series}`),
+    open: async (page, { season }) => page.goto(`/packages/${(await season()).series}`),
     shows: ["Masterworks Series", "Choose seats", /^Save up to/],
     crop: ["[data-testid=package]"],
   },
   {
     name: "renewals", as: "organizer",
-    open: async (page, { node }) => page.goto(`/organizer/packages/${(await openRenewals(node)).series}/renewals`),
+    open: async (page, { season }) => page.goto(`/organizer/packages/${(await season()).series}/renewals`),
     shows: ["Send invitations", "Import subscribers", "Seat conflicts", "Release all unrenewed seats now"],
     crop: ["[data-testid=renewals]"],
   },

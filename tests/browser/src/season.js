@@ -9,7 +9,7 @@ const SUBSCRIBERS = ["Ada Abbott,ada@example.org", "Ada Abbott,ada@example.org",
 const WEEK_MS = 7 * 86_400_000;
 
 /**
- * Gives the series a renewal period and subscribers. Can be repeated. Returns the packages' ids, one renewal link, and the
+ * Gives the series a renewal period and subscribers. Returns the packages' ids, one renewal link, and the
  * paths of a subscriber's order and of an imported subscriber's page.
  * @param {Awaited<ReturnType<typeof import("./marquee.js").startMarquee>>} node
  */
