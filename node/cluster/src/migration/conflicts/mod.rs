@@ -15,6 +15,7 @@ mod purchases;
 
 use std::collections::BTreeMap;
 
+use futures_util::future::join_all;
 use marquee_ledger::migration::{
     Conflict, ConflictCause, ConflictOutcome, ConflictVerdict, HandoverPoint, MergeStep, MigrationAction,
     MigrationPhase, MigrationState, MigrationStep, OrderImport,
@@ -26,7 +27,7 @@ use marquee_ledger::plural::counted;
 use marquee_ledger::read::Reader;
 use marquee_ledger::rules::PaymentState;
 use marquee_ledger::unmerged::RecordDifference;
-use marquee_ledger::{ExtendedCommand, OrderId, PerformanceId, Request, RequestKey};
+use marquee_ledger::{ExtendedCommand, OrderId, OrderKind, PerformanceId, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{ChangedRecord, RecordId, RecordKind};
 use marquee_state::directory::{Command, ForcedTakeover, NodeStatus, Placement};
@@ -42,6 +43,8 @@ use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of orders fetched from the new owner per query.
 const ORDER_BATCH_SIZE: usize = 200;
+/// Number of orders resolved at once. Each takes two round trips to the new owner, and admits nobody until then.
+const CONCURRENT_ORDERS_MAX: usize = 32;
 /// Mixed with the order id and the number of operator decisions to form the idempotency key for importing an
 /// order into the venue's new owner.
 const IDEMPOTENCY_KEY_SALT: u128 = 0x6164_6f70_7469_6f6e_0000_0000_0000_0000;
@@ -122,14 +125,26 @@ struct ConflictingOrder {
     is_only_scanned: bool,
 }
 
+impl ConflictingOrder {
+    /// Returns whether the order may be resolved together with its neighbors. The others keep their place in the
+    /// sequence, because they share a purchase, free seats by an exchange, or create cards.
+    fn is_independent(&self) -> bool {
+        self.order.kind() == OrderKind::Tickets && !self.order.has_other_orders()
+    }
+}
+
 impl ConflictResolver<'_> {
     /// Resolves as many conflicts as possible. Returns whether none remain.
     async fn resolve_all(&self) -> Result<bool, MoveError> {
         let open = self.open_conflicts()?;
         let known = self.fetch_owner_versions(&open).await?;
         let mut is_all = true;
-        for entry in &open {
-            is_all &= self.resolve_one(entry, known.get(&entry.order.id)).await?;
+        let runs = open.chunk_by(|one, next| one.is_independent() && next.is_independent());
+        for entries in runs.flat_map(|run| run.chunks(CONCURRENT_ORDERS_MAX)) {
+            let attempts = entries.iter().map(|entry| self.resolve_one(entry, known.get(&entry.order.id)));
+            for is_resolved in join_all(attempts).await {
+                is_all &= is_resolved?;
+            }
         }
         Ok(is_all)
     }
