@@ -1,16 +1,23 @@
 //! Holds: seats reserved for one customer until an expiry time.
 
-use marquee_schema::Stored;
+use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
 use crate::apply::RESERVATION_HOLDER;
 use crate::checkout::HoldOptions;
 use crate::command::{Holder, Outcome, PlacedHold, PricedSeat, Secret};
 use crate::exchange::Replacement;
+use crate::history::Actor;
 use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::levels;
 use crate::money::{Currency, Money};
 use crate::pricing::{LineKind, Pricing, SaleKind};
 use crate::quote::quote;
+
+/// The extension of an exchange that staff started. They send its payment link to a buyer who is not waiting for it.
+const LINK_EXTENSION_MS: u64 = 24 * 3_600_000;
+/// That extension ends this long before the performance, so that the seats can still be sold.
+const LINK_CUTOFF_MS: u64 = 30 * 60_000;
 
 /// An open hold. The record is deleted when the hold expires, is released or is booked.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -48,6 +55,16 @@ impl Hold {
     #[must_use]
     pub fn is_reservation(&self) -> bool {
         self.holder == RESERVATION_HOLDER
+    }
+
+    /// Returns the extension for the payment link of an exchange that staff started, or 0. It replaces the
+    /// performance's extension if it is longer.
+    #[must_use]
+    pub fn link_extension_ms(&self, starts_at_ms: u64, level: Level) -> u64 {
+        if level < levels::EXCHANGE_LINKS || self.exchange.as_ref().is_none_or(|old| old.by == Actor::Buyer) {
+            return 0;
+        }
+        starts_at_ms.saturating_sub(LINK_CUTOFF_MS).saturating_sub(self.expires_at_ms).min(LINK_EXTENSION_MS)
     }
 
     /// A reservation has the box office's fees, even if it is paid online.

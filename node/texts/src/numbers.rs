@@ -102,9 +102,10 @@ impl Texts {
         }
     }
 
-    /// Formats a duration, such as `10 minutes` or `90 seconds`.
+    /// Formats a duration, such as `2 hours`, `10 minutes` or `90 seconds`.
     pub fn duration(self, ms: u64) -> String {
         match ms / 1_000 {
+            seconds if seconds > 3_600 && seconds % 3_600 == 0 => self.count("hours", seconds / 3_600),
             seconds if seconds % 60 == 0 => self.count("minutes", seconds / 60),
             seconds => self.count("seconds", seconds),
         }

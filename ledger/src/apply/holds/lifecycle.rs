@@ -8,11 +8,9 @@ use crate::apply::state_updates::{FREE_SEAT, held_by, without_prices};
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{HoldRequest, Outcome, PricedSeat, Secret};
 use crate::error::FatalError;
-use crate::history::Actor;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OrderId};
 use crate::inventory::Inventory;
-use crate::levels;
 use crate::limits::Limits;
 use crate::money::Currency;
 use crate::order::{Order, OrderStatus};
@@ -20,11 +18,6 @@ use crate::pricing::{Pricing, SaleKind};
 use crate::refusal::Refusal;
 use crate::tables;
 use crate::waiting_room::RoomPass;
-
-/// The extension of an exchange that staff started. They send its payment link to a buyer who is not waiting for it.
-const LINK_EXTENSION_MS: u64 = 24 * 3_600_000;
-/// That extension ends this long before the performance, so that the seats can still be sold.
-const LINK_CUTOFF_MS: u64 = 30 * 60_000;
 
 /// A validated hold request with its selected seats.
 pub(in crate::apply) struct ValidatedHold {
@@ -140,15 +133,8 @@ impl LedgerEntry<'_> {
 
     pub(in crate::apply) fn extend_hold(&mut self, id: HoldId, secret: Secret) -> CommandResult {
         let mut hold = self.load_unordered_hold(id, secret)?;
-        let has_link = self.level >= levels::EXCHANGE_LINKS
-            && hold.exchange.as_ref().is_some_and(|old| old.by != Actor::Buyer);
         let terms = &self.inventory(hold.performance)?.offer.terms;
-        let mut extension_ms = terms.extension_ms;
-        if has_link {
-            let latest_ms = terms.starts_at_ms.saturating_sub(LINK_CUTOFF_MS);
-            let available_ms = latest_ms.saturating_sub(hold.expires_at_ms);
-            extension_ms = extension_ms.max(available_ms.min(LINK_EXTENSION_MS));
-        }
+        let extension_ms = terms.extension_ms.max(hold.link_extension_ms(terms.starts_at_ms, self.level));
         if hold.extended || extension_ms == 0 {
             return Err(Refusal::NotExtendable.into());
         }

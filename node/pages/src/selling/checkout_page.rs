@@ -11,6 +11,7 @@ use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::waitlist::offer_deadline_ms;
 use marquee_ledger::{Hold, HoldId, Money, PerformanceId};
 use marquee_payments::PaymentForm;
+use marquee_services::office::office_level;
 use marquee_services::selling::hall::SeatIdPrefix;
 use marquee_services::selling::{LegalSeller, PerformanceDetails};
 use marquee_texts::{FormattedTime, Language, Texts};
@@ -237,7 +238,7 @@ async fn build_page(
     let currency = details.performance.sale.currency;
     let deadline_ms = deadline_ms(basket, now_ms);
     let left_ms = deadline_ms.saturating_sub(now_ms);
-    let extension_ms = extension_ms(basket, deadline_ms);
+    let extension_ms = extension_ms(page_context, basket, deadline_ms);
     let mut priced = basket.priced_holds(page_context)?;
     let expected_total: i64 = priced.iter().map(Hold::total).sum();
     let mut cards = CardsView::new(page_context, basket, form, &mut priced)?;
@@ -341,9 +342,13 @@ fn deadline_ms(basket: &Basket, now_ms: u64) -> u64 {
 }
 
 /// Returns the extra time that the buyer can ask for, or 0.
-fn extension_ms(basket: &Basket, deadline_ms: u64) -> u64 {
+fn extension_ms(page_context: &PageContext, basket: &Basket, deadline_ms: u64) -> u64 {
     let allowed = basket.lines.iter().map(|line| {
-        let extension_ms = line.details.performance.sale.pace.extension_ms;
+        let performance = &line.details.performance;
+        let level = office_level(&page_context.app.replica, performance.id.office());
+        let link_ms = line.hold.link_extension_ms(performance.schedule.starts_at_ms, level);
+        // The button names whole minutes.
+        let extension_ms = performance.sale.pace.extension_ms.max(link_ms - link_ms % 60_000);
         let is_used_up = match basket.lines.len() {
             1 => line.hold.extended,
             _ if line.hold.is_reservation() => true,

@@ -32,11 +32,14 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     assert!(body_text(&review).contains("The buyer pays $25.00"), "{}", body_text(&review));
     let hold = field_value(&review, "hold");
     assert!(body_text(&review).contains("data-testid=\"extend\""));
+    let link = field_value(&review, "payment_link");
+    let link = &link[link.find("/checkout/").unwrap()..];
+    let mut guest = Browser::new(&show.house);
+    let opened = guest.get(link).await;
+    assert_page(&guest.follow(&opened).await, 200, "Add 24 hours");
     let extended = staff.submit(&review, &path, &[("hold", &hold), ("extend", "yes")]).await;
     let review = staff.follow(&extended).await;
     assert!(!body_text(&review).contains("data-testid=\"extend\""));
-    let link = field_value(&review, "payment_link");
-    let link = &link[link.find("/checkout/").unwrap()..];
     let checkout_path = link.split('?').next().unwrap();
 
     // The hold's owner is derived from the order id, which must not grant access.
@@ -45,7 +48,6 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     stranger.cookies.insert("marquee_offer".to_owned(), marquee_http::selling::guest_tokens::encode(holder));
     assert_eq!(stranger.get(checkout_path).await.status, 410);
 
-    let mut guest = Browser::new(&show.house);
     let opened = guest.get(link).await;
     let checkout = guest.follow(&opened).await;
     assert!(body_text(&checkout).contains("You pay $25.00"), "{}", body_text(&checkout));

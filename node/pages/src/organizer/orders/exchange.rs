@@ -7,7 +7,7 @@ use marquee_http::Problem;
 use marquee_http::extract::{Id, Query, StorefrontUrl};
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::history::Actor;
-use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome, levels};
+use marquee_ledger::{Hold, HoldId, Order, OrderId, Outcome};
 use marquee_services::office::office_level;
 use marquee_services::selling::use_cases::{self, ActingAs, EXCHANGE_PERMISSIONS, OrderInput};
 use marquee_texts::FormattedTime;
@@ -62,6 +62,10 @@ pub(in crate::organizer) async fn show_exchange(
     };
     let path = format!("/checkout/{hold_id}?key={}", guest_tokens::encode(hold.secret));
     let level = office_level(&organizer.page_context.app.replica, hold.performance.office());
+    let target = organizer.page_context.app.selling.performance_or_draft(hold.performance);
+    let gains_time = target.is_some_and(|target| {
+        hold.link_extension_ms(target.schedule.starts_at_ms, level) > target.sale.pace.extension_ms
+    });
     let page = ReviewPage {
         frame: organizer.order_page_layout(),
         back: organizer.order_path(id),
@@ -70,7 +74,7 @@ pub(in crate::organizer) async fn show_exchange(
             .ok_or_else(Problem::hold_expired)?,
         payment_link: (hold.amount_due() > 0).then(|| organizer.page_context.absolute_url(&path)),
         has_gateway: organizer.page_context.app.replica.context().has_gateway(),
-        can_extend: !hold.extended && level >= levels::EXCHANGE_LINKS,
+        can_extend: !hold.extended && gains_time,
         until: organizer.localizer.format_time(hold.expires_at_ms, &details.zone),
         request: random_token(),
     };
