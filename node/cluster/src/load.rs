@@ -39,7 +39,7 @@ pub struct LoadShedder {
     pub connections: Gauge,
     /// Holds and checkouts that this node is handling as a leader.
     pub purchases: Gauge,
-    /// The holds among them that were turned away, and only wait for the check of their idempotency key.
+    /// Holds that were turned away, and only wait for the check of their idempotency key.
     pub turned_away: Gauge,
     /// 0 means no limit.
     purchases_max: AtomicU32,

@@ -15,6 +15,8 @@ use super::{Failure, Replica, from_propose_error};
 
 /// More than a leader's queue and uncommitted entries hold by default, so an older abandoned command has finished.
 const ABANDONED_MAX: usize = 1 << 16;
+/// Bounds the lookups that accumulate while the state machine is in use, including those whose caller gave up.
+const LOOKUPS_MAX: usize = 1 << 16;
 
 /// The idempotency keys of the commands that this replica has proposed and that may still be applied.
 #[derive(Default)]
@@ -60,6 +62,9 @@ impl Replica {
         let (sender, receiver) = oneshot::channel();
         let is_first = {
             let mut lookups = self.0.key_lookups.lock();
+            if lookups.len() >= LOOKUPS_MAX {
+                return Err(Failure::Overloaded);
+            }
             lookups.push((venue, key, sender));
             lookups.len() == 1
         };

@@ -109,7 +109,9 @@ mod tests {
         assert!(!load.is_over_purchase_limit());
         let _hold = count_purchase(&load, &routes::PERFORMANCE_HOLDS);
         assert!(load.is_over_purchase_limit());
-        drop(checkout);
+        let turned_away = load.turned_away.enter();
+        assert!(!load.is_over_purchase_limit());
+        drop((turned_away, checkout));
         assert!(!load.is_over_purchase_limit());
     }
 }
