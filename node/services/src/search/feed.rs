@@ -145,6 +145,7 @@ impl PicksCache {
 }
 
 /// Checks only the clock and the seats. A suspension or a payment block changes the catalog's generation.
+/// A passed bank transfer deadline or a changed setting shows after `MAX_AGE`.
 fn are_all_available(node: &dyn NodeServices, picked: &[Recommendation]) -> bool {
     let spread = &node.replica().context().spread;
     let now_ms = node.replica().clock_ms();

@@ -192,12 +192,15 @@ async fn cached_pages_follow_suspensions_and_takedowns() {
     let seller = approved_seller(&show).await;
     let (_venue, tale) = share_a_hall(&show, &seller).await;
     let event_page = path_of_event(&show, tale);
+    let buyer = show.sign_up("ann@example.com", "Ann").await;
     let assert_listed = async |is_listed: bool| {
         for path in ["/s/riverside", "/s/riverside/search?q=winter", "/s/riverside/timetable"] {
             let response = show.house.get(path).await;
             assert_eq!(response.header("cache-control"), "public, max-age=0, s-maxage=1", "{path}");
             assert_eq!(body_text(&response).contains(&event_page), is_listed, "{path}");
         }
+        let feed = show.get("/v1/feed", &[("authorization", &buyer)]).await;
+        assert_eq!(body_text(&feed).contains(&tale.to_string()), is_listed, "{feed:?}");
     };
     assert_listed(true).await;
     seller.set_status("suspended").await;
