@@ -33,6 +33,8 @@ use crate::diagnostics::Diagnostics;
 const TOTAL_TIMEOUT: Duration = Duration::from_secs(9);
 /// Time limit for a response from the node, the gateway or an SMTP server.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Together with [`RESPONSE_TIMEOUT`], this must stay below [`TOTAL_TIMEOUT`].
+const QUICK_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A check's name, which is stable in the JSON output, and its function.
 type Check = (&'static str, fn(&Target) -> Vec<Finding>);
@@ -109,6 +111,16 @@ impl Target {
 
     fn running(&self) -> Option<&Diagnostics> {
         if let Process::Running(diagnostics) = self.process() { Some(diagnostics) } else { None }
+    }
+
+    /// Like [`Self::running`], for a check that needs time for its own request. Gives up early if the node hangs.
+    fn running_if_responsive(&self) -> Option<&Diagnostics> {
+        let deadline = Instant::now() + QUICK_RESPONSE_TIMEOUT;
+        // The `node` check sends the query.
+        while self.process.get().is_none() && Instant::now() < deadline {
+            std::thread::sleep(Duration::from_millis(10));
+        }
+        self.process.get().and_then(|_process| self.running())
     }
 }
 

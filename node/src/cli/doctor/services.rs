@@ -17,7 +17,9 @@ use crate::node::{OpenError, build_email_sender, build_gateways};
 /// Lists the gateway's latest events, which needs the API key and changes nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     // Only a running node knows that it inherits the setting.
-    if target.extended.has_no_gateway || target.running().is_some_and(|node| node.has_no_gateway) {
+    if target.extended.has_no_gateway
+        || target.running_if_responsive().is_some_and(|node| node.has_no_gateway)
+    {
         return vec![Finding::ok("turned off, so the shop takes no card payments")];
     }
     let payments = &target.settings.cluster.payments;
