@@ -317,9 +317,14 @@ impl ScanForm {
             &self.performance_ids,
             self.passed_at_ms(),
         )?;
-        // Only its order can verify a series barcode, and a restore or a takeover may have lost that order.
-        let is_series = SeriesTicket::first_ticket(barcode).is_some();
-        Ok(claims.ok_or(if is_series { Denial::Unknown } else { Denial::Forged }))
+        Ok(claims.ok_or_else(|| self.denial_without_ticket()))
+    }
+
+    /// Only its order can verify a series barcode. The scan may not name that order's venue, and a restore or a takeover
+    /// may have lost the order.
+    fn denial_without_ticket(&self) -> Denial {
+        let is_series = self.old_barcode().and_then(SeriesTicket::first_ticket).is_some();
+        if is_series { Denial::Unknown } else { Denial::Forged }
     }
 }
 
@@ -458,7 +463,10 @@ async fn process_scans(
         }
     };
     let Some(office) = office else {
-        return Ok(forms.iter().map(|_form| CheckinResult::refused(Denial::Forged, None)).collect());
+        return Ok(forms
+            .iter()
+            .map(|form| CheckinResult::refused(form.denial_without_ticket(), None))
+            .collect());
     };
     let worker = who.authorize(
         app,

@@ -59,6 +59,8 @@ async fn one_barcode_admits_once_to_each_performance() {
     );
     let never_stored = format!("S{}{}", "7".repeat(32), &barcode[33..]);
     assert_eq!(clerk.scan(json!({"code": never_stored})).await, "unknown", "its order may have been lost");
+    let without_venue = organizer.post("checkins", json!({"code": barcode, "gate": "Main"})).await;
+    assert_eq!(without_venue["reason"], "unknown");
     for (index, date) in dates.into_iter().enumerate() {
         let ticket = &bookings[index]["tickets"][0];
         for (code, result) in
