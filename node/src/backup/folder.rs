@@ -117,7 +117,11 @@ impl KeyFile {
         let secret = Zeroizing::new(marquee_state::keys::random_bytes::<32>());
         let mut text = Zeroizing::new(HEXLOWER.encode(&*secret));
         text.push('\n');
-        write_new(&path, text.as_bytes(), 0o600, None).map_err(io_error_at(&path))?;
+        let explain = |error: io::Error| match error.kind() {
+            io::ErrorKind::NotFound => io::Error::new(error.kind(), "create the key's directory first"),
+            _ => error,
+        };
+        write_new(&path, text.as_bytes(), 0o600, None).map_err(explain).map_err(io_error_at(&path))?;
         Ok((Self { path, secret }, true))
     }
 }
@@ -403,6 +407,13 @@ mod tests {
             groups: Vec::new(),
             keys: vec![("ticket-1.key".to_owned(), Bytes::from_static(&[3; 32]))],
         })
+    }
+
+    #[test]
+    fn a_key_in_a_missing_directory_names_the_remedy() {
+        let folder = tempfile::tempdir().unwrap();
+        let error = KeyFile::read_or_generate(folder.path().join("missing/backup.key")).err().unwrap();
+        assert!(error.to_string().contains("create the key's directory"), "{error}");
     }
 
     fn header_record() -> BackupRecord {
