@@ -43,7 +43,7 @@ use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of orders fetched from the new owner per query.
 const ORDER_BATCH_SIZE: usize = 200;
-/// Number of orders resolved at once. Each takes two round trips to the new owner, and admits nobody until then.
+/// Number of orders resolved at once. Each takes two round trips, and its tickets do not admit until it is merged.
 const CONCURRENT_ORDERS_MAX: usize = 32;
 /// Mixed with the order id and the number of operator decisions to form the idempotency key for importing an
 /// order into the venue's new owner.
@@ -127,9 +127,11 @@ struct ConflictingOrder {
 
 impl ConflictingOrder {
     /// Returns whether the order may be resolved together with its neighbors. The others keep their place in the
-    /// sequence, because they share a purchase, free seats by an exchange, or create cards.
+    /// sequence, because they share a purchase, free seats by an exchange or a return, or create cards.
     fn is_independent(&self) -> bool {
-        self.order.kind() == OrderKind::Tickets && !self.order.has_other_orders()
+        self.order.kind() == OrderKind::Tickets
+            && !self.order.has_other_orders()
+            && self.order.valid_tickets().count() == self.order.tickets.len()
     }
 }
 
