@@ -347,8 +347,9 @@ fn extension_ms(page_context: &PageContext, basket: &Basket, deadline_ms: u64) -
         let performance = &line.details.performance;
         let level = office_level(&page_context.app.replica, performance.id.office());
         let link_ms = line.hold.link_extension_ms(performance.schedule.starts_at_ms, level);
-        // The button names whole minutes.
-        let extension_ms = performance.sale.pace.extension_ms.max(link_ms - link_ms % 60_000);
+        // The button names whole hours, or whole minutes below two hours.
+        let unit_ms = if link_ms >= 7_200_000 { 3_600_000 } else { 60_000 };
+        let extension_ms = performance.sale.pace.extension_ms.max(link_ms - link_ms % unit_ms);
         let is_used_up = match basket.lines.len() {
             1 => line.hold.extended,
             _ if line.hold.is_reservation() => true,
