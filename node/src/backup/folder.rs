@@ -118,7 +118,7 @@ impl KeyFile {
         let mut text = Zeroizing::new(HEXLOWER.encode(&*secret));
         text.push('\n');
         let explain = |error: io::Error| match error.kind() {
-            io::ErrorKind::NotFound => io::Error::new(error.kind(), "create the key's directory first"),
+            io::ErrorKind::NotFound => io::Error::new(error.kind(), "no such directory; create it first"),
             _ => error,
         };
         write_new(&path, text.as_bytes(), 0o600, None).map_err(explain).map_err(io_error_at(&path))?;
@@ -413,7 +413,7 @@ mod tests {
     fn a_key_in_a_missing_directory_names_the_remedy() {
         let folder = tempfile::tempdir().unwrap();
         let error = KeyFile::read_or_generate(folder.path().join("missing/backup.key")).err().unwrap();
-        assert!(error.to_string().contains("create the key's directory"), "{error}");
+        assert!(error.to_string().contains("no such directory; create it first"), "{error}");
     }
 
     fn header_record() -> BackupRecord {

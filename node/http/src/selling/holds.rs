@@ -280,7 +280,8 @@ async fn release_hold(
 /// Extend a hold
 ///
 /// A hold can be extended once, and only before it is booked. Requires the hold's token in the `X-Hold-Token`
-/// header, or the account that placed the hold. An exchange that staff started gains up to a day.
+/// header, or the account that placed the hold. If staff started an exchange, its hold is extended by up to
+/// 24 hours.
 #[utoipa::path(
     post, operation_id = "extend", path = routes::HOLD_EXTENSION.path, tag = "selling",
     params(

@@ -288,8 +288,8 @@ fn format_decisions(told: &ConflictsBody, venue: u32) -> String {
     }
     if !text.is_empty() && open.iter().any(|open| open.verdict.as_deref() == Some("keep")) {
         text.push_str(
-            "Decide before the doors open: if a \"keep, in progress\" order belongs to the same purchase, its \
-             tickets do not admit until you do.\n",
+            "Decide before the doors open: a \"keep, in progress\" order that was bought together with an \
+             undecided order does not admit until you do.\n",
         );
     }
     if !open.is_empty() {
