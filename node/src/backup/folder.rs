@@ -117,9 +117,13 @@ impl KeyFile {
         let secret = Zeroizing::new(marquee_state::keys::random_bytes::<32>());
         let mut text = Zeroizing::new(HEXLOWER.encode(&*secret));
         text.push('\n');
-        let explain = |error: io::Error| match error.kind() {
-            io::ErrorKind::NotFound => io::Error::new(error.kind(), "no such directory; create it first"),
-            _ => error,
+        let explain = |error: io::Error| {
+            let is_missing = error.kind() == io::ErrorKind::NotFound;
+            if is_missing {
+                io::Error::new(error.kind(), "no such directory; create it first")
+            } else {
+                error
+            }
         };
         write_new(&path, text.as_bytes(), 0o600, None).map_err(explain).map_err(io_error_at(&path))?;
         Ok((Self { path, secret }, true))
