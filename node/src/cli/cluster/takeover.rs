@@ -488,10 +488,10 @@ mod tests {
         assert!(!words.contains("--refund"), "the order can still be merged: {words}");
         told.conflicts[0].objection = Some("1 of the seats are taken".to_owned());
         assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --refund ord_1`"));
-        assert!(!format_conflicts(&told).contains("do not admit"));
+        assert!(!format_conflicts(&told).contains("not admit"));
         told.conflicts[1].end = None;
         told.conflicts[1].verdict = Some("keep".to_owned());
-        assert!(format_conflicts(&told).contains("do not admit until you do"));
+        assert!(format_conflicts(&told).contains("does not admit until you do"));
         told.conflicts[0].origin = "changed".to_owned();
         assert!(format_conflicts(&told).contains("`marquee cluster conflicts 7 --dismiss ord_1`"));
         told.conflicts.clear();

@@ -36,7 +36,8 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     let link = &link[link.find("/checkout/").unwrap()..];
     let mut guest = Browser::new(&show.house);
     let opened = guest.get(link).await;
-    assert_page(&guest.follow(&opened).await, 200, "Add 24 hours");
+    let checkout = guest.follow(&opened).await;
+    assert!(body_text(&checkout).contains(">Add 24 hours</button>"), "{}", body_text(&checkout));
     let extended = staff.submit(&review, &path, &[("hold", &hold), ("extend", "yes")]).await;
     let review = staff.follow(&extended).await;
     assert!(!body_text(&review).contains("data-testid=\"extend\""));

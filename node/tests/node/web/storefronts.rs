@@ -192,7 +192,7 @@ async fn cached_pages_follow_suspensions_and_takedowns() {
     let seller = approved_seller(&show).await;
     let (_venue, tale) = share_a_hall(&show, &seller).await;
     let event_page = path_of_event(&show, tale);
-    let buyer = show.sign_up("ann@example.com", "Ann").await;
+    let buyer = show.sign_up("reader@example.com", "Feed Reader").await;
     let assert_listed = async |is_listed: bool| {
         for path in ["/s/riverside", "/s/riverside/search?q=winter", "/s/riverside/timetable"] {
             let response = show.house.get(path).await;
