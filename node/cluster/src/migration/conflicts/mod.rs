@@ -27,7 +27,7 @@ use marquee_ledger::plural::counted;
 use marquee_ledger::read::Reader;
 use marquee_ledger::rules::PaymentState;
 use marquee_ledger::unmerged::RecordDifference;
-use marquee_ledger::{ExtendedCommand, OrderId, OrderKind, PerformanceId, Request, RequestKey};
+use marquee_ledger::{ExtendedCommand, OrderId, PerformanceId, Request, RequestKey};
 use marquee_replication::GroupId;
 use marquee_state::catalog::migration::{ChangedRecord, RecordId, RecordKind};
 use marquee_state::directory::{Command, ForcedTakeover, NodeStatus, Placement};
@@ -43,8 +43,8 @@ use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of orders fetched from the new owner per query.
 const ORDER_BATCH_SIZE: usize = 200;
-/// Number of orders resolved at once. Each takes two round trips, and its tickets do not admit until it is merged.
-const CONCURRENT_ORDERS_MAX: usize = 32;
+/// Number of purchases resolved at once. Each order takes two round trips, and does not admit until it is merged.
+const CONCURRENT_PURCHASES_MAX: usize = 32;
 /// Mixed with the order id and the number of operator decisions to form the idempotency key for importing an
 /// order into the venue's new owner.
 const IDEMPOTENCY_KEY_SALT: u128 = 0x6164_6f70_7469_6f6e_0000_0000_0000_0000;
@@ -126,11 +126,11 @@ struct ConflictingOrder {
 }
 
 impl ConflictingOrder {
-    /// Returns whether the order may be resolved together with its neighbors. The others keep their place in the
-    /// sequence, because they share a purchase, free seats by an exchange or a return, or create cards.
+    /// Returns whether the order may be resolved together with other purchases. The other orders keep their place in
+    /// the sequence, because they free seats by an exchange or a return, or create cards.
     fn is_independent(&self) -> bool {
-        self.order.kind() == OrderKind::Tickets
-            && !self.order.has_other_orders()
+        self.order.kind().is_admission()
+            && self.order.replacement().is_none()
             && self.order.valid_tickets().count() == self.order.tickets.len()
     }
 }
@@ -141,12 +141,31 @@ impl ConflictResolver<'_> {
         let open = self.open_conflicts()?;
         let known = self.fetch_owner_versions(&open).await?;
         let mut is_all = true;
-        let runs = open.chunk_by(|one, next| one.is_independent() && next.is_independent());
-        for entries in runs.flat_map(|run| run.chunks(CONCURRENT_ORDERS_MAX)) {
-            let attempts = entries.iter().map(|entry| self.resolve_one(entry, known.get(&entry.order.id)));
-            for is_resolved in join_all(attempts).await {
-                is_all &= is_resolved?;
+        for run in open.chunk_by(|one, next| one.is_independent() && next.is_independent()) {
+            let mut purchases: BTreeMap<OrderId, Vec<&ConflictingOrder>> = BTreeMap::new();
+            for entry in run {
+                purchases.entry(entry.order.purchase_id()).or_default().push(entry);
             }
+            let purchases: Vec<_> = purchases.into_values().collect();
+            for batch in purchases.chunks(CONCURRENT_PURCHASES_MAX) {
+                let attempts = batch.iter().map(|entries| self.resolve_in_sequence(entries, &known));
+                for is_resolved in join_all(attempts).await {
+                    is_all &= is_resolved?;
+                }
+            }
+        }
+        Ok(is_all)
+    }
+
+    /// Resolves the orders of one purchase. Returns whether all of them were resolved.
+    async fn resolve_in_sequence(
+        &self,
+        entries: &[&ConflictingOrder],
+        known: &BTreeMap<OrderId, Order>,
+    ) -> Result<bool, MoveError> {
+        let mut is_all = true;
+        for entry in entries {
+            is_all &= self.resolve_one(entry, known.get(&entry.order.id)).await?;
         }
         Ok(is_all)
     }
