@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-# Without KVM, and beside a build, everything takes many times as long.
+# QEMU emulates the CPU, because nested KVM can hang the guest's kernel. Beside a build, every step is slow.
 TIMEOUT_S = 900
 IMAGE = Path(__file__).resolve().parents[1] / "output/tools/debian"
 KERNEL_OPTIONS = (
@@ -43,7 +43,7 @@ class Guest:
         local, remote = (self._directory / end for end in cable)
         local.unlink(missing_ok=True)
         command = f"""
-            qemu-system-x86_64 -accel kvm -accel tcg -cpu max,la57=off -smp 2 -m 2G -nodefaults -display none
+            qemu-system-x86_64 -accel tcg -cpu max,la57=off -smp 2 -m 2G -nodefaults -display none
             -serial file:{name}-console.log -device virtio-rng-pci
             -netdev user,id=ssh,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:{self._port}-:22
             -device virtio-net-pci,netdev=ssh,romfile=
