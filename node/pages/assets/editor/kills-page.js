@@ -2,8 +2,8 @@
 
 import { call, Refused } from "../api.js";
 import { announcer, make } from "../elements.js";
+import { follow } from "../seat-map/documents.js";
 import { BOOKED, FREE, HELD, Hall, KILLED } from "../seat-map/hall.js";
-import { follow } from "../seat-map/stream.js";
 import { learn, t } from "../texts.js";
 import { Camera } from "./camera.js";
 import { Editor } from "./editor.js";

@@ -2,10 +2,10 @@
 
 import { announcer, make } from "../elements.js";
 import { Chart } from "../seat-map/chart.js";
+import { follow } from "../seat-map/documents.js";
 import { Hall } from "../seat-map/hall.js";
 import { Neighbours } from "../seat-map/neighbours.js";
 import { propose } from "../seat-map/proposal.js";
-import { follow } from "../seat-map/stream.js";
 import { t } from "../texts.js";
 import { money } from "../words.js";
 import { button, row } from "./forms.js";

@@ -1,9 +1,8 @@
 /** The map as people use it: picture, gestures, keys and the tip beside a seat. */
 
 import { contains, Grid } from "./geometry.js";
-import { listen } from "./gestures.js";
 import { Picture } from "./picture.js";
-import { View } from "./view.js";
+import { listen, View } from "./view.js";
 
 /** At this many pixels between neighbours, a fingertip hits a seat and its number is readable. */
 const PITCH_TOUCHABLE = 32;

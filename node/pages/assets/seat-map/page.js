@@ -8,12 +8,11 @@ import { money, tickets } from "../words.js";
 import { Basket, bindSheet } from "./basket.js";
 import { Chart } from "./chart.js";
 import { Choice } from "./choice.js";
-import { loadSeats } from "./documents.js";
+import { follow, loadSeats } from "./documents.js";
 import { bindFilter, bindLegend, Filter } from "./filter.js";
 import { FREE, Hall } from "./hall.js";
 import { Neighbours } from "./neighbours.js";
 import { SeatList } from "./seat-list.js";
-import { follow } from "./stream.js";
 
 /** Shorter interruptions of the stream are not reported. */
 const MISSED_MS = 4_000;
@@ -45,8 +44,8 @@ async function start() {
   try {
     const [seats, { offer, series }] = [await loadSeats(`${api}/seats`), root.dataset];
     await nextTask();
-    hall = offer ? (await import("./code.js")).hallWithCode(seats, JSON.parse(offer)) : new Hall(seats);
-    if (series) await (await import("./series.js")).restrictToSeries(hall, series.split(" "));
+    hall = offer ? (await import("./offer.js")).hallWithCode(seats, JSON.parse(offer)) : new Hall(seats);
+    if (series) await (await import("./offer.js")).restrictToSeries(hall, series.split(" "));
   } catch (error) {
     failed(error);
     return;

@@ -29,7 +29,7 @@ pub(super) struct CodeLinkView {
     pub(super) code: String,
     /// Sentences that state the code's effects.
     pub(super) benefits: String,
-    /// The ticket types, prices and held-back seats for `seat-map/code.js`, as JSON.
+    /// The ticket types, prices and held-back seats for `seat-map/offer.js`, as JSON.
     pub(super) offer: String,
     pub(super) rejection: Option<ProblemView>,
     /// Whether the page asks for a presale code.

@@ -1,13 +1,31 @@
-/** Shows only the seats that are free at every performance of a series. Loaded only for a season ticket. */
+/** Adapts the hall to a promo code or a season ticket. Loaded only for those. */
 
 import { call } from "../api.js";
 import { unpack, WORDS } from "./documents.js";
-import { FREE } from "./hall.js";
+import { FREE, Hall } from "./hall.js";
 
 /** Only the first performance has a stream, because a browser opens few connections to one host. */
 const REFRESH_MS = 30_000;
 
 /**
+ * Returns the hall with the prices and seats of the offer.
+ * @param {any} answer the seats in the form of `GET …/seats`
+ * @param {{concessions: string[], prices: object[], seats: string[]}} offer `seats` lists the ids of the held-back seats
+ * @returns {Hall}
+ */
+export function hallWithCode(answer, { concessions, prices, seats }) {
+  const heldBack = new Set(seats);
+  for (const seat of answer.seats) if (seat.status === "killed" && heldBack.has(seat.id)) seat.status = "free";
+  const hall = new Hall({ ...answer, concessions, prices });
+  const change = hall.change.bind(hall);
+  // The public stream reports a held-back seat as killed whenever nobody holds it.
+  const unlock = (/** @type {[number, string]} */ [seat, letter]) => [seat, letter === "k" && heldBack.has(hall.ids[seat]) ? "f" : letter];
+  hall.change = (seq, changed, areas) => change(seq, changed.map(unlock), areas);
+  return hall;
+}
+
+/**
+ * Shows only the seats that are free at every performance of a series.
  * @param {any} hall the first performance's hall
  * @param {string[]} others the ids of the other performances
  */
