@@ -127,11 +127,12 @@ struct ConflictingOrder {
 
 impl ConflictingOrder {
     /// Returns whether the order may be resolved together with other purchases. The other orders keep their place in
-    /// the sequence, because they free seats by an exchange or a return, or create cards.
+    /// the sequence, because they free seats by an exchange or a return, or create or credit cards.
     fn is_independent(&self) -> bool {
         self.order.kind().is_admission()
             && self.order.replacement().is_none()
             && self.order.valid_tickets().count() == self.order.tickets.len()
+            && !self.order.has_detached_extras()
     }
 }
 
