@@ -116,6 +116,11 @@ impl ConnectionTracker {
             activity.close.notify_one();
         }
     }
+
+    /// Asks every connection to close, after its requests in flight.
+    pub(super) fn close_all(self) {
+        self.open.lock().values().for_each(|activity| activity.close.notify_one());
+    }
 }
 
 impl TrackedConnection {

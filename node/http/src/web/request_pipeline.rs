@@ -1,8 +1,8 @@
 //! Processing common to every request: request ids, rate limits, the deadline, security headers and
 //! compression.
 //!
-//! These are plain steps in one future rather than a stack of tower layers. The hot path therefore costs one
-//! boxed future (the router's), one extension map and one trace context.
+//! These are plain steps in one future rather than a stack of tower layers. The hot path therefore costs two
+//! boxed futures (this one and the router's), one extension map and one trace context.
 
 use std::any::Any;
 use std::convert::Infallible;
@@ -91,7 +91,8 @@ pub(crate) fn build_service(front: GroupServer, servers: Arc<GroupServers>) -> i
         .and(NOT_FOR_WORKBOOKS);
     let answer = tower::service_fn(move |request| {
         let (front, servers) = (front.clone(), Arc::clone(&servers));
-        async move { Ok(handle_request(&front, &servers, request).await) }
+        // Unboxed, each layer would copy the future, and each open connection would keep memory of that size.
+        Box::pin(async move { Ok(handle_request(&front, &servers, request).await) })
     });
     Compression::new(answer).quality(COMPRESSION_LEVEL).compress_when(worth_it)
 }

@@ -114,18 +114,18 @@ pub(crate) async fn serve_service(
             Either::Right(std::future::ready(Some(admitted)))
         };
         let (service, acceptor) = (service.clone(), acceptor.clone());
-        // Each poll of a connection locks its token, so a shared one would be contended by all threads.
-        let (head_timeout, stopping) = (limits.header_timeout, stopping.child_token());
+        let (head_timeout, stopping) = (limits.header_timeout, stopping.clone());
         let tracked = Arc::new(tracker.track());
         let counted = open.enter();
         connections.spawn(async move {
             let admitted = stopping.run_until_cancelled(admitting).await.flatten();
             let Some(AdmittedConnection { stream, client, slot }) = admitted else { return };
-            handle_connection(stream, client, acceptor, service, head_timeout, &stopping, &tracked).await;
+            handle_connection(stream, client, acceptor, service, head_timeout, &tracked).await;
             drop((tracked, permit, slot, counted));
         });
     }
     drop(listener);
+    tracker.close_all();
     let finished = async { while connections.join_next().await.is_some() {} };
     if tokio::time::timeout(limits.shutdown_timeout, finished).await.is_err() {
         tracing::warn!(
@@ -168,7 +168,6 @@ async fn handle_connection<S>(
     acceptor: Option<TlsAcceptor>,
     service: S,
     head_timeout: Duration,
-    stopping: &CancellationToken,
     tracked: &Arc<TrackedConnection>,
 ) where
     S: HttpService,
@@ -178,10 +177,10 @@ async fn handle_connection<S>(
         tracing::debug!(%error, "failed to set TCP_NODELAY");
     }
     let Some(acceptor) = acceptor else {
-        return serve_requests(stream, peer, service, head_timeout, stopping, tracked).await;
+        return serve_requests(stream, peer, service, head_timeout, tracked).await;
     };
     match tokio::time::timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
-        Ok(Ok(stream)) => serve_requests(stream, peer, service, head_timeout, stopping, tracked).await,
+        Ok(Ok(stream)) => serve_requests(stream, peer, service, head_timeout, tracked).await,
         Ok(Err(error)) => tracing::debug!(%error, %peer, "the TLS handshake failed"),
         Err(_elapsed) => tracing::debug!(%peer, "the TLS handshake timed out"),
     }
@@ -193,7 +192,6 @@ async fn serve_requests<I, S>(
     peer: IpAddr,
     service: S,
     head_timeout: Duration,
-    stopping: &CancellationToken,
     tracked: &Arc<TrackedConnection>,
 ) where
     I: AsyncRead + AsyncWrite + Unpin + 'static,
@@ -234,10 +232,6 @@ async fn serve_requests<I, S>(
                     return;
                 }
                 is_silent = false;
-            }
-            () = stopping.cancelled(), if !is_stopping => {
-                connection.as_mut().graceful_shutdown();
-                is_stopping = true;
             }
             () = tracked.close_requested(), if !is_stopping => {
                 connection.as_mut().graceful_shutdown();
@@ -280,7 +274,7 @@ mod tests {
             let handler = axum::routing::get(|| sleep(2 * HEADER_TIMEOUT));
             let service = Compression::new(axum::Router::new().route("/", handler));
             let (peer, tracked) = ([127, 0, 0, 1].into(), Arc::new(ConnectionTracker::new(1).track()));
-            serve_requests(server, peer, service, HEADER_TIMEOUT, &CancellationToken::new(), &tracked).await;
+            serve_requests(server, peer, service, HEADER_TIMEOUT, &tracked).await;
         });
         for idle_s in [0, 61, 61] {
             sleep(Duration::from_secs(idle_s)).await;
