@@ -42,6 +42,7 @@ use marquee_state::support::{self, Support};
 use marquee_state::webhooks::{self, Webhooks};
 use parking_lot::{Mutex, RwLock};
 pub use snapshot::Snapshot;
+pub(crate) use snapshot::SnapshotId;
 use tokio::sync::watch;
 
 use crate::context::NodeContext;

@@ -1,6 +1,6 @@
 //! Point-in-time reads of a group's state.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use marquee_ledger::LedgerSnapshot;
 use marquee_ledger::read::Reader;
@@ -17,7 +17,20 @@ use super::Failure;
 /// A consistent, read-only view of a group's state.
 pub struct Snapshot(pub(super) Arc<LedgerSnapshot>);
 
+/// Identifies a [`Snapshot`] without keeping it open. Snapshots with equal ids have the same content.
+pub(crate) struct SnapshotId(Weak<LedgerSnapshot>);
+
+impl PartialEq for SnapshotId {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.ptr_eq(&other.0)
+    }
+}
+
 impl Snapshot {
+    pub(crate) fn id(&self) -> SnapshotId {
+        SnapshotId(Arc::downgrade(&self.0))
+    }
+
     pub(crate) fn transaction(&self) -> &ReadTransaction {
         self.0.transaction()
     }

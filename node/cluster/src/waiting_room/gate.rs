@@ -14,8 +14,8 @@ use marquee_state::levels;
 
 use super::leader::{ActiveRoom, count_unscheduled, measure_pressure, read_sale};
 use crate::load::WorkClass;
-use crate::queue::{Pressure, QueueKey, RoomMode, Token, arrival_place};
-use crate::replica::{Failure, Replica};
+use crate::queue::{Pressure, QueueKey, RoomMode, Sale, Token, arrival_place};
+use crate::replica::{Failure, Replica, SnapshotId};
 
 /// An unscheduled room ends after it has been empty and without overload for this long.
 const LINGER_MS: u64 = 15_000;
@@ -77,6 +77,8 @@ pub(super) struct UnscheduledRoom {
     /// The node's rate of holds when the room started.
     pub(super) initial_holds_per_second: f64,
     spare: SpareAdmissions,
+    /// The last state in which the performance had free seats and no scheduled room.
+    selling_in: Option<SnapshotId>,
 }
 
 /// The part of the admission rate that admitted clients do not use, because they have given up. A token bucket.
@@ -123,6 +125,7 @@ impl UnscheduledRoom {
             needed_ms: now_ms,
             initial_holds_per_second,
             spare: SpareAdmissions { balance: 0.0, refilled_ms: now_ms },
+            selling_in: None,
         }
     }
 
@@ -162,55 +165,92 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
     if replica.group().level() < levels::WAITING_ROOMS {
         return Ok(Verdict::Allow(None));
     }
-    let GateRequest { performance, owner, client, .. } = request;
+    let performance = request.performance;
     let (state, now_ms) = (replica.snapshot()?, replica.now_ms());
-    let ledger = state.ledger()?;
     let pass = request.pass.and_then(|text| key.verify_pass(text));
-    let valid_in =
-        |room: &WaitingRoom| pass.filter(|pass| pass.room == room.id && room.admissions.admits(pass.place));
-    let scheduled = ledger.waiting_room(performance)?;
-    if let Some(pass) = scheduled.as_ref().and_then(valid_in) {
-        return Ok(Verdict::Allow(Some(pass)));
-    }
-    let Some(sale) = read_sale(&ledger, &[performance], now_ms)?.filter(|sale| sale.free_seats > 0) else {
-        return Ok(Verdict::Allow(None));
-    };
-    if scheduled.is_some() {
-        // Nobody has a pass before the public sale. The ledger rejects every hold that has no presale code.
-        let is_in_presale = ledger.is_in_presale(performance, now_ms)?;
-        return Ok(if is_in_presale { Verdict::Allow(None) } else { Verdict::PassRequired });
-    }
-
     let (context, id) = (replica.context(), (replica.id(), performance.0));
-    let is_overloaded = should_start_room(replica, performance);
-    // A gateway with a backlog has enough work, so an unclaimed admission wastes nothing.
-    let is_gateway_busy = context.rooms.gateway.backlog_ms() >= Pressure::GATEWAY_BUSY_MS;
-    let mut rooms = context.rooms.active.lock();
-    if is_overloaded && now_ms >= sale.opens_at_ms && !rooms.contains_key(&id) {
-        tracing::warn!(%performance, "started an unscheduled waiting room: the node or the gateway is overloaded");
-        let holds_per_second = context.rooms.holds.peak_per_second();
-        let unscheduled = UnscheduledRoom::new(performance, holds_per_second, now_ms);
-        let mut active = ActiveRoom::new(performance, now_ms);
-        if !is_gateway_busy {
-            active.controller.raise_rate(holds_per_second / (count_unscheduled(&rooms) + 1) as f64);
+    // Thousands of a crowd's requests see the same state, and only the first needs to read the ledger.
+    let is_selling = |active: &ActiveRoom| {
+        active.unscheduled.as_ref().is_some_and(|room| room.selling_in == Some(state.id()))
+    };
+    if !context.rooms.active.lock().get(&id).is_some_and(is_selling) {
+        let ledger = state.ledger()?;
+        let scheduled = ledger.waiting_room(performance)?;
+        if let Some(pass) = pass.filter(|pass| scheduled.as_ref().is_some_and(|room| admits(room, pass))) {
+            return Ok(Verdict::Allow(Some(pass)));
         }
-        active.published =
-            Some(Arc::new(active.status(RoomMode::Unscheduled, &unscheduled.room, sale, now_ms)));
-        active.unscheduled = Some(unscheduled);
-        rooms.insert(id, active);
-        drop(rooms);
-        super::publish_status(replica, performance)?;
-        rooms = context.rooms.active.lock();
+        let Some(sale) = read_sale(&ledger, &[performance], now_ms)?.filter(|sale| sale.free_seats > 0)
+        else {
+            return Ok(Verdict::Allow(None));
+        };
+        if scheduled.is_some() {
+            // Nobody has a pass before the public sale. The ledger rejects every hold that has no presale code.
+            let is_in_presale = ledger.is_in_presale(performance, now_ms)?;
+            return Ok(if is_in_presale { Verdict::Allow(None) } else { Verdict::PassRequired });
+        }
+        if should_start_room(replica, performance) && now_ms >= sale.opens_at_ms {
+            start_room(replica, performance, sale, now_ms)?;
+        }
+        let mut rooms = context.rooms.active.lock();
+        if let Some(ActiveRoom { unscheduled: Some(room), .. }) = rooms.get_mut(&id) {
+            room.selling_in = Some(state.id());
+        }
     }
+    Ok(check_unscheduled_room(replica, key, request, pass, now_ms))
+}
+
+fn admits(room: &WaitingRoom, pass: &RoomPass) -> bool {
+    pass.room == room.id && room.admissions.admits(pass.place)
+}
+
+/// Returns whether the gateway has enough work, so that an unclaimed admission wastes nothing.
+fn is_gateway_busy(replica: &Replica) -> bool {
+    replica.context().rooms.gateway.backlog_ms() >= Pressure::GATEWAY_BUSY_MS
+}
+
+/// Starts an unscheduled room, unless the performance has a room.
+fn start_room(replica: &Replica, performance: PerformanceId, sale: Sale, now_ms: u64) -> Result<(), Failure> {
+    let (context, id) = (replica.context(), (replica.id(), performance.0));
+    let is_gateway_busy = is_gateway_busy(replica);
+    let mut rooms = context.rooms.active.lock();
+    if rooms.contains_key(&id) {
+        return Ok(());
+    }
+    tracing::warn!(%performance, "started an unscheduled waiting room: the node or the gateway is overloaded");
+    let holds_per_second = context.rooms.holds.peak_per_second();
+    let unscheduled = UnscheduledRoom::new(performance, holds_per_second, now_ms);
+    let mut active = ActiveRoom::new(performance, now_ms);
+    if !is_gateway_busy {
+        active.controller.raise_rate(holds_per_second / (count_unscheduled(&rooms) + 1) as f64);
+    }
+    active.published = Some(Arc::new(active.status(RoomMode::Unscheduled, &unscheduled.room, sale, now_ms)));
+    active.unscheduled = Some(unscheduled);
+    rooms.insert(id, active);
+    drop(rooms);
+    super::publish_status(replica, performance).map(drop)
+}
+
+/// Admits the request, or gives it a place in the performance's unscheduled room. `pass` has a valid signature.
+fn check_unscheduled_room(
+    replica: &Replica,
+    key: &QueueKey,
+    GateRequest { performance, owner, client, .. }: GateRequest<'_>,
+    pass: Option<RoomPass>,
+    now_ms: u64,
+) -> Verdict {
+    let (context, id) = (replica.context(), (replica.id(), performance.0));
+    let (is_overloaded, is_gateway_busy) =
+        (should_start_room(replica, performance), is_gateway_busy(replica));
+    let mut rooms = context.rooms.active.lock();
     let Some(ActiveRoom { unscheduled: Some(unscheduled), published: Some(status), .. }) = rooms.get_mut(&id)
     else {
-        return Ok(Verdict::Allow(None));
+        return Verdict::Allow(None);
     };
     unscheduled.spare.refill(f64::from(status.per_minute) / 60.0, now_ms);
-    if let Some(pass) = valid_in(&unscheduled.room) {
+    if let Some(pass) = pass.filter(|pass| admits(&unscheduled.room, pass)) {
         unscheduled.spare.claim();
         unscheduled.retries.remove(&(client, pass.place));
-        return Ok(Verdict::Allow(Some(pass)));
+        return Verdict::Allow(Some(pass));
     }
     let threshold = unscheduled.room.admissions.threshold;
     let first = unscheduled.retries.range((client, 0)..=(client, u64::MAX)).next();
@@ -218,10 +258,10 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
     if let Some((place, _token)) = first.filter(|(place, _token)| *place < threshold) {
         unscheduled.spare.claim();
         unscheduled.retries.remove(&(client, place));
-        return Ok(Verdict::Allow(None));
+        return Verdict::Allow(None);
     }
     if !is_overloaded && status.waiting == 0 && unscheduled.last_place < threshold {
-        return Ok(Verdict::Allow(None));
+        return Verdict::Allow(None);
     }
     // Guests without a cookie can share an IP address, so each of their requests gets a place of its own.
     let known = first.map(|(_place, token)| token).filter(|token| token.owner == owner);
@@ -229,7 +269,7 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
         if let Some(token) = known {
             unscheduled.retries.remove(&(client, arrival_place(token.joined_ms, token.visitor)));
         }
-        return Ok(Verdict::Allow(None));
+        return Verdict::Allow(None);
     }
     let token = known.unwrap_or_else(|| key.token(performance.0, performance, owner, now_ms));
     let place = arrival_place(token.joined_ms, token.visitor);
@@ -243,7 +283,7 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
     let board = &context.spread.rooms;
     let answer = board
         .with_sample(&status, performance, |local| key.answer(&status, local, performance, token, now_ms));
-    Ok(match answer {
+    match answer {
         Ok(answer) if answer.pass.is_none() => Verdict::Wait {
             token: answer.token,
             position: answer.position,
@@ -255,7 +295,7 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
         },
         // The clock went back, or the status does not show the free seats yet.
         Ok(_) | Err(_) => Verdict::Allow(None),
-    })
+    }
 }
 
 /// Returns whether the measured load calls for an unscheduled room. An armed performance needs less load.

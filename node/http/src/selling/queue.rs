@@ -213,6 +213,7 @@ pub fn has_scheduled_pass(app: &App, headers: &HeaderMap, id: PerformanceId) -> 
 pub fn pass_from<'h>(app: &App, headers: &'h HeaderMap, performance: PerformanceId) -> Option<&'h str> {
     let pass = headers.get(PASS_HEADER).and_then(|value| value.to_str().ok());
     pass.or_else(|| {
+        headers.get(header::COOKIE)?;
         let status = app.replica.context().spread.rooms.cached(performance)?;
         cookies::get(headers, &pass_cookie_name(status.room))
     })

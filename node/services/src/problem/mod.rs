@@ -26,6 +26,10 @@ pub use crate::compat::problem_names::*;
 
 /// The media type of problem documents.
 pub const PROBLEM_JSON: &str = "application/problem+json";
+/// Initial capacities of a response, including the headers that every response gets later. An overloaded node sends
+/// mostly problems, so they should not have to grow.
+const USUAL_BODY_BYTES: usize = 768;
+const USUAL_HEADERS: usize = 12;
 
 /// Response extension with the problem code of an error response.
 #[derive(Debug, Clone, Copy)]
@@ -254,7 +258,7 @@ impl Problem {
     #[must_use]
     pub fn message(&self) -> String {
         let ProblemInner { kind, detail, errors, .. } = &*self.0;
-        let mut words = String::new();
+        let mut words = String::with_capacity(detail.len() + ". ".len() + kind.advice.len());
         let said = (!detail.is_empty()).then_some(detail.as_ref());
         for sentence in said.into_iter().chain(errors.iter().map(|error| error.detail.as_str())) {
             let mut letters = sentence.chars();
@@ -284,7 +288,7 @@ impl IntoResponse for Problem {
         let status = self.status();
         let ProblemInner { kind, errors, members, retry_after, fate, .. } = &*self.0;
         let body = ProblemBody {
-            r#type: format!("/docs#problem-{}", kind.code),
+            r#type: ["/docs#problem-", kind.code].concat(),
             title: kind.title,
             status: kind.status,
             detail: self.message(),
@@ -292,14 +296,18 @@ impl IntoResponse for Problem {
             errors,
             members,
         };
+        let mut json = Vec::with_capacity(USUAL_BODY_BYTES);
         // Cannot fail: all map keys are strings and all numbers are valid JSON.
-        let body = serde_json::to_vec(&body).unwrap_or_default();
-        let mut response = (status, [(header::CONTENT_TYPE, PROBLEM_JSON)], body).into_response();
+        _ = serde_json::to_writer(&mut json, &body);
+        let mut response = Response::new(json.into());
+        *response.status_mut() = status;
         response.extensions_mut().insert(ProblemCode(kind.code));
         if *fate != CommandDisposition::Sealed {
             response.extensions_mut().insert(*fate);
         }
         let headers = response.headers_mut();
+        headers.reserve(USUAL_HEADERS);
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON));
         if let Some(wait) = retry_after {
             let seconds = wait.as_millis().div_ceil(1_000).max(1);
             headers

@@ -23,11 +23,11 @@ fn one_seat() -> Value {
 }
 
 /// Polls the queue until the token is admitted, and returns the pass.
-async fn wait_for_pass(show: &SalesFixture, token: &Value) -> String {
-    let (path, body) = (show.performance_path("queue"), json!({"token": token}));
+async fn wait_for_pass(show: &SalesFixture, queue: &str, token: &Value) -> String {
+    let body = json!({"token": token});
     let polling = async {
         loop {
-            if let Some(pass) = show.post(&path, &[], &body).await.json()["pass"].as_str() {
+            if let Some(pass) = show.post(queue, &[], &body).await.json()["pass"].as_str() {
                 return pass.to_owned();
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
@@ -72,7 +72,7 @@ async fn a_scheduled_room_admits_in_order_and_requires_a_pass() {
     // Arrivals within one millisecond are ordered at random.
     tokio::time::sleep(Duration::from_millis(5)).await;
     let second = show.post(&queue, &[], &json!({})).await.json();
-    let pass = wait_for_pass(&show, &first["token"]).await;
+    let pass = wait_for_pass(&show, &queue, &first["token"]).await;
     let again = show.post(&queue, &[], &json!({"token": second["token"]})).await.json();
     assert_eq!((&again["status"], &again["token"]), (&json!("waiting"), &second["token"]));
     show.post(&queue, &[], &json!({"token": pass})).await.assert_problem(403, "queue-token-invalid");
@@ -87,7 +87,7 @@ async fn a_scheduled_room_admits_in_order_and_requires_a_pass() {
 
     assert_eq!(show.get(&room, &organizer).await.json()["state"], "admitting");
     assert_eq!(show.send("DELETE", &room, &organizer, &Value::Null).await.status, 204);
-    wait_for_pass(&show, &second["token"]).await;
+    wait_for_pass(&show, &queue, &second["token"]).await;
     assert_eq!(show.post(&holds, &[], &one_seat()).await.status, 201);
     show.close().await;
 }
@@ -107,6 +107,15 @@ async fn add_small_performance(show: &SalesFixture, on_sale_from_ms: u64) -> Str
     format!("/performances/{id}")
 }
 
+async fn hold_everything(show: &SalesFixture, path: &str, headers: &[(&str, &str)]) {
+    let map = show.get(&format!("/v1{path}/seats"), &[]).await.json();
+    let seats: Vec<_> = map["seats"].as_array().unwrap().iter().map(|seat| seat["id"].clone()).collect();
+    let areas = json!([{"area": map["areas"][0]["id"], "quantity": 2}]);
+    for selection in [json!({"seats": seats}), json!({"areas": areas})] {
+        assert_eq!(show.post(&format!("/v1{path}/holds"), headers, &selection).await.status, 201);
+    }
+}
+
 async fn schedule_room(show: &SalesFixture, path: &str) {
     let (room, bearer) = (format!("/v1{path}/waiting-room"), show.bearer(ORGANIZER, &[Role::Organizer]));
     assert_eq!(show.send("PUT", &room, &[("authorization", &bearer)], &json!({})).await.status, 200);
@@ -116,12 +125,7 @@ async fn schedule_room(show: &SalesFixture, path: &str) {
 async fn the_performance_page_offers_the_room_while_all_seats_are_held() {
     let show = SalesFixture::open().await;
     let path = add_small_performance(&show, 0).await;
-    let map = show.get(&format!("/v1{path}/seats"), &[]).await.json();
-    let seats: Vec<_> = map["seats"].as_array().unwrap().iter().map(|seat| seat["id"].clone()).collect();
-    let areas = json!([{"area": map["areas"][0]["id"], "quantity": 2}]);
-    for selection in [json!({"seats": seats}), json!({"areas": areas})] {
-        assert_eq!(show.post(&format!("/v1{path}/holds"), &[], &selection).await.status, 201);
-    }
+    hold_everything(&show, &path, &[]).await;
     schedule_room(&show, &path).await;
     assert!(body_text(&show.get(&path, &[]).await).contains("data-testid=\"room-join\""));
     show.close().await;
@@ -177,17 +181,25 @@ async fn buyer_above_the_purchase_limit_gets_a_place_that_leads_to_seats() {
     let place = show.post(&holds, &[], &one_seat()).await.assert_problem(429, "waiting-room");
     assert_eq!(show.post(&holds, &key, &one_seat()).await.json(), first, "a retry gets the first response");
     assert_eq!(load.rejections(WorkClass::NewHolds), 1);
-    let admission = async {
-        loop {
-            let polled = show.post(&queue, &[], &json!({"token": place["token"]})).await.json();
-            match polled["pass"].as_str() {
-                Some(pass) => return pass.to_owned(),
-                None => tokio::time::sleep(Duration::from_millis(100)).await,
-            }
-        }
-    };
-    let pass = with_timeout("admission", admission).await;
+    let pass = wait_for_pass(&show, &queue, &place["token"]).await;
     assert_eq!(show.post(&holds, &[("x-queue-pass", &pass)], &one_seat()).await.status, 201);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn an_unscheduled_room_gives_out_no_places_once_the_last_seat_is_held() {
+    let show = SalesFixture::open().await;
+    let path = add_small_performance(&show, 0).await;
+    let [holds, queue] = ["holds", "queue"].map(|of| format!("/v1{path}/{of}"));
+    let app = &show.house.app;
+    let load = &app.replica.context().load;
+    let _surge: Vec<_> =
+        (0..app.settings.limits.purchases_in_flight).map(|_| load.purchases.enter()).collect();
+
+    let place = show.post(&holds, &[], &one_seat()).await.assert_problem(429, "waiting-room");
+    let pass = wait_for_pass(&show, &queue, &place["token"]).await;
+    hold_everything(&show, &path, &[("x-queue-pass", &pass)]).await;
+    assert_eq!(show.post(&holds, &[], &one_seat()).await.status, 409);
     show.close().await;
 }
 
