@@ -120,7 +120,7 @@ pub(super) fn format_progress(status: &VenueMoveBody) -> String {
         Some(_other) => format!("Moving the venue to {to}."),
     };
     match halted {
-        Some(reason) => format!("{step} The move was interrupted and resumes automatically: {reason}.\n"),
+        Some(reason) => format!("{step} The move is waiting and continues automatically: {reason}.\n"),
         None => format!("{step}\n"),
     }
 }
@@ -142,7 +142,7 @@ mod tests {
         status.halted = Some("no leader".to_owned());
         assert!(
             format_progress(&status)
-                .ends_with("The move was interrupted and resumes automatically: no leader.\n")
+                .ends_with("The move is waiting and continues automatically: no leader.\n")
         );
     }
 
