@@ -133,6 +133,7 @@ impl ConflictingOrder {
             && self.order.replacement().is_none()
             && self.order.valid_tickets().count() == self.order.tickets.len()
             && !self.order.has_detached_extras()
+            && self.order.balance(PostingAccount::Goodwill) == 0
     }
 }
 
