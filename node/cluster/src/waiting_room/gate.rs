@@ -77,7 +77,8 @@ pub(super) struct UnscheduledRoom {
     /// The node's rate of holds when the room started.
     pub(super) initial_holds_per_second: f64,
     spare: SpareAdmissions,
-    /// The last state in which the performance had free seats and no scheduled room.
+    /// The last snapshot in which the performance had free seats and no scheduled room. The end of sales changes no
+    /// snapshot, so the gate may learn of it only at the room's next step.
     selling_in: Option<SnapshotId>,
 }
 
@@ -169,7 +170,7 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
     let (state, now_ms) = (replica.snapshot()?, replica.now_ms());
     let pass = request.pass.and_then(|text| key.verify_pass(text));
     let (context, id) = (replica.context(), (replica.id(), performance.0));
-    // Thousands of a crowd's requests see the same state, and only the first needs to read the ledger.
+    // Under overload, thousands of requests see the same snapshot, and only the first needs to read the ledger.
     let is_selling = |active: &ActiveRoom| {
         active.unscheduled.as_ref().is_some_and(|room| room.selling_in == Some(state.id()))
     };

@@ -55,11 +55,11 @@ export function unpack({ seat_count: length, packed_seats: packed, seat_runs: ru
 }
 
 /**
- * Follows the changes, and says whether the picture is live.
+ * Subscribes to seat changes and reports the connection state.
  * @param path the stream's path
- * @param hall what the events change
+ * @param hall the hall to update
  * @param onState called with "live", "waiting" or "reset" (the map itself changed: load it again)
- * @returns what to call to stop
+ * @returns a function that closes the stream
  */
 export function follow(path, hall, onState) {
   let source;

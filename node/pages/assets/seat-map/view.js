@@ -99,7 +99,7 @@ export class View {
 }
 
 /**
- * Pointer, wheel and keys on the map: one pointer pans, two pinch, the wheel zooms; a short press picks.
+ * Handles pointer and wheel input on the map: one pointer pans, two pinch, the wheel zooms; a short press picks.
  *
  * `on.pick(x, y, isTouch)` is called with a point in the frame, `on.hover(x, y)` likewise or with nothing when the pointer left,
  * `on.move()` when the view changed.

@@ -28,8 +28,8 @@ pub use crate::compat::problem_names::*;
 pub const PROBLEM_JSON: &str = "application/problem+json";
 /// Initial capacities of a response, including the headers that every response gets later. An overloaded node sends
 /// mostly problems, so they should not have to grow.
-const USUAL_BODY_BYTES: usize = 768;
-const USUAL_HEADERS: usize = 12;
+const INITIAL_BODY_BYTES: usize = 768;
+const INITIAL_HEADERS: usize = 12;
 
 /// Response extension with the problem code of an error response.
 #[derive(Debug, Clone, Copy)]
@@ -296,7 +296,7 @@ impl IntoResponse for Problem {
             errors,
             members,
         };
-        let mut json = Vec::with_capacity(USUAL_BODY_BYTES);
+        let mut json = Vec::with_capacity(INITIAL_BODY_BYTES);
         // Cannot fail: all map keys are strings and all numbers are valid JSON.
         _ = serde_json::to_writer(&mut json, &body);
         let mut response = Response::new(json.into());
@@ -306,7 +306,7 @@ impl IntoResponse for Problem {
             response.extensions_mut().insert(*fate);
         }
         let headers = response.headers_mut();
-        headers.reserve(USUAL_HEADERS);
+        headers.reserve(INITIAL_HEADERS);
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(PROBLEM_JSON));
         if let Some(wait) = retry_after {
             let seconds = wait.as_millis().div_ceil(1_000).max(1);
