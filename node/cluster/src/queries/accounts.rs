@@ -114,8 +114,8 @@ impl ReadQuery for AccountOrdersQuery {
         vec![self.account.partition()]
     }
 
-    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
-        Ok(state.accounts().orders(self.account, self.before, self.limit)?)
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        replica.account_order_ids(state, self.account, self.before, self.limit)
     }
 }
 

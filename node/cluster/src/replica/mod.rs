@@ -10,6 +10,7 @@ pub mod follow_leader;
 mod local_reads;
 mod pending_keys;
 mod snapshot;
+mod unindexed_orders;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -85,6 +86,7 @@ struct ReplicaInner {
     operators: Mutex<accounts::OperatorCache>,
     pending_keys: pending_keys::PendingKeys,
     key_lookups: pending_keys::KeyLookups,
+    index_tasks: Arc<unindexed_orders::IndexTasks>,
 }
 
 /// Options for opening a replica.
@@ -116,10 +118,13 @@ impl Replica {
     pub async fn open(
         store: &Store,
         options: ReplicaOptions,
-        listeners: Vec<Arc<dyn CommitListener>>,
+        mut listeners: Vec<Arc<dyn CommitListener>>,
     ) -> Result<Self, GroupError> {
         let ReplicaOptions { mut group, network, founds, ledger, level_max, clock, context } = options;
         let id = group.id;
+        let index_tasks = Arc::<unindexed_orders::IndexTasks>::default();
+        // It comes first, because another listener can tell the buyer about the order.
+        listeners.insert(0, Arc::clone(&index_tasks) as _);
         let audience = Subscribers {
             revocations: Arc::clone(&context.revocations),
             listeners,
@@ -148,6 +153,7 @@ impl Replica {
             operators: Mutex::default(),
             pending_keys: pending_keys::PendingKeys::default(),
             key_lookups: Mutex::default(),
+            index_tasks,
         }));
         replica.0.context.add_replica(replica.clone());
         Ok(replica)

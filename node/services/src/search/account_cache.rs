@@ -20,7 +20,7 @@ use crate::selling::order_lists::GROUP_TIMEOUT;
 
 /// How long a write through another node can go unnoticed.
 pub(super) const MAX_AGE: Duration = Duration::from_secs(55);
-/// The outbox adds an order to its account after the response. Data that was read this soon after a write may lack it.
+/// An order of another group reaches its account after the response. Data that was read this soon after a write may lack it.
 const INDEXING_DELAY: Duration = Duration::from_secs(10);
 /// Number of recent bookings used to infer the caller's taste.
 const RECENT_BOOKINGS_LIMIT: usize = 30;

@@ -1,7 +1,5 @@
 //! The buyer's page for a whole purchase, and the purchase's row in "My bookings".
 
-use std::time::Duration;
-
 use marquee_http::selling::guest_tokens;
 use marquee_ledger::{Order, OrderId};
 use marquee_node::accounts::Role;
@@ -9,7 +7,6 @@ use marquee_services::selling::order_lists::OrderFilter;
 use serde_json::{Value, json};
 
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
-use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::pdf_text;
 use crate::organizer::organizer_browser;
@@ -174,13 +171,6 @@ async fn an_accounts_purchase_is_whole_and_on_one_page_of_its_list() {
 
     let selling = &show.house.app.selling;
     let account = single[0].buyer.account.unwrap();
-    let indexed = async {
-        while selling.list_account_orders(account, OrderFilter::Any, None, 10).await.unwrap().orders.len() < 4
-        {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    with_timeout("the outbox to add the orders to the account", Box::pin(indexed)).await;
     let mut pages = Vec::new();
     let mut before = None;
     for _page in 0..4 {

@@ -15,8 +15,7 @@ fn expect_str(value: &Value) -> &str {
     value.as_str().unwrap_or_else(|| panic!("{value} is not a string"))
 }
 
-/// Polls `path` until the response satisfies `is_so`. The venue's outbox updates the account's group
-/// asynchronously.
+/// Polls `path` until the response satisfies `is_so`, because a deleted account's orders are anonymized in the background.
 async fn poll_until(show: &SalesFixture, path: &str, by: &str, is_so: impl Fn(&Value) -> bool) -> Value {
     let asked = async {
         loop {
@@ -152,8 +151,7 @@ async fn only_the_holder_sees_a_transferred_tickets_code() {
     assert!(words.contains("Grace Hopper") && !words.contains(expect_str(&gift.order["number"])), "{words}");
 
     // The ticket appears in the recipient's list and export. The order still belongs to the buyer.
-    let listed =
-        poll_until(show, "/v1/accounts/me/tickets", grace[0].1, |list| list["items"] != json!([])).await;
+    let listed = show.get("/v1/accounts/me/tickets", &grace).await.json();
     assert_eq!(listed["items"], json!([gift.get_ticket(&grace).await]));
     let told = show.get("/v1/accounts/me/export", &grace).await.json();
     assert_eq!((&told["tickets"], &told["bookings"]), (&listed["items"], &json!([])));
@@ -211,7 +209,7 @@ async fn transfer_link_is_valid_until_used_replaced_or_cancelled() {
     let given_on = gift.accept_transfer(&eve, &fourth, None).await.json();
     assert_eq!((gift.code_serial(&given_on), &given_on["given_by"]), (7, &json!("Bob")));
     show.get(&gift.path, &bob).await.assert_problem(404, "unknown-ticket");
-    poll_until(show, "/v1/accounts/me/tickets", eve[0].1, |list| list["items"] != json!([])).await;
+    assert_ne!(show.get("/v1/accounts/me/tickets", &eve).await.json()["items"], json!([]));
     assert_eq!(show.get("/v1/accounts/me/tickets", &bob).await.json()["items"], json!([]));
     gift.show.close().await;
 }
@@ -276,7 +274,7 @@ async fn deleting_an_account_keeps_transferred_tickets_and_orders() {
     let gift = TransferFixture { show, order, token: String::new(), path };
     let offer = gift.offer_transfer(&ada, "Bob").await["offer"]["token"].clone();
     gift.accept_transfer(&bob, &offer, None).await;
-    poll_until(&gift.show, "/v1/accounts/me/tickets", bob[0].1, |list| list["items"] != json!([])).await;
+    assert_ne!(gift.show.get("/v1/accounts/me/tickets", &bob).await.json()["items"], json!([]));
 
     // The buyer deletes her account. Bob keeps the ticket, and the sender's name is erased.
     let gone = json!({"current_password": PASSWORD});
@@ -416,9 +414,7 @@ async fn pages_offer_cancel_and_accept_a_transfer() {
     assert!(body_text(&asked).contains("Bob Brown") && !body_text(&asked).contains("name=\"email\""));
     let accepted = bob.submit(&asked, &acceptance, &[]).await;
     assert_page(&bob.follow(&accepted).await, 200, "Your ticket");
-    let listed =
-        async { while !body_text(&bob.get("/bookings").await).contains("Transferred to you by Grace") {} };
-    tokio::time::timeout(Duration::from_secs(30), listed).await.unwrap();
+    assert!(body_text(&bob.get("/bookings").await).contains("Transferred to you by Grace"));
     assert_page(&grace.get(&format!("/tickets/{id}")).await, 410, "This link is no longer valid");
     let stranger = Browser::new(&show.house).get(&format!("/tickets/{id}")).await;
     assert!(stranger.header("location").starts_with("/sign-in?then=%2Ftickets%2F"), "{stranger:?}");

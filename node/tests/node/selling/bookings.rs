@@ -171,18 +171,39 @@ async fn account_books_without_tokens_and_lists_its_bookings() {
     show.get(&booking_path(&order), &[("authorization", &other_organizer)])
         .await
         .assert_problem(404, "unknown-order");
-    // The outbox adds the orders to the account's list shortly afterward.
     let list = "/v1/accounts/me/bookings";
-    let mut page = show.get(&format!("{list}?limit=1"), &headers[..1]).await.json();
-    while page["next"].is_null() {
-        page = show.get(&format!("{list}?limit=1"), &headers[..1]).await.json();
-    }
+    let page = show.get(&format!("{list}?limit=1"), &headers[..1]).await.json();
     assert_eq!(page["items"][0]["id"], bought.json()["id"]);
     let next = format!("{list}?limit=1&cursor={}", page["next"].as_str().unwrap());
     let rest = show.get(&next, &headers[..1]).await.json();
     assert_eq!((&rest["items"][0]["id"], &rest["next"]), (&order["id"], &NO_BODY));
     show.get(list, &[]).await.assert_problem(401, "unauthenticated");
     assert_eq!(show.get(list, &others).await.json()["items"], json!([]));
+    show.close().await;
+}
+
+#[tokio::test]
+async fn bookings_are_listed_before_the_outbox_has_indexed_them() {
+    let show = SalesFixture::open().await;
+    let bearer = show.sign_up("ada@example.com", "Ada").await;
+    let headers = [("authorization", bearer.as_str()), ("prefer", "wait=0")];
+    show.house.app.outbox.stop().await;
+    let mut placed = Vec::new();
+    for _order in 0..3 {
+        let wish = json!({"best_available": {"quantity": 1}});
+        let hold = show.post(&show.performance_path("holds"), &headers, &wish).await.json();
+        let body = json!({"hold_id": hold["id"], "payment": {"method": "card_ok"}});
+        placed.insert(0, show.post("/v1/bookings", &headers, &body).await.json()["id"].clone());
+    }
+    let ids =
+        |orders: &Value| Vec::from_iter(orders.as_array().unwrap().iter().map(|order| order["id"].clone()));
+    let list = "/v1/accounts/me/bookings?limit=2";
+    let first = show.get(list, &headers).await.json();
+    let rest = show.get(&format!("{list}&cursor={}", first["next"].as_str().unwrap()), &headers).await.json();
+    assert_eq!([ids(&first["items"]), ids(&rest["items"])], [&placed[..2], &placed[2..]]);
+    assert_eq!(ids(&show.get("/v1/accounts/me/export", &headers).await.json()["bookings"]), placed);
+    let other = show.sign_up("bob@example.com", "Bob").await;
+    assert_eq!(show.get(list, &[("authorization", &other)]).await.json()["items"], json!([]));
     show.close().await;
 }
 

@@ -537,23 +537,10 @@ async fn account_export_includes_every_booking() {
         let bought = show.post(&path, &headers, &body).await;
         assert_eq!(bought.status, 201, "{bought:?}");
     }
-    // Orders reach the account's group shortly after they are placed.
-    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
-    loop {
-        let told = show.get("/v1/accounts/me/export", &[("authorization", &bearer)]).await.json();
-        let ids: std::collections::BTreeSet<_> =
-            told["bookings"].as_array().unwrap().iter().map(|order| order["id"].to_string()).collect();
-        assert_eq!(ids.len(), told["bookings"].as_array().unwrap().len(), "no booking is listed twice");
-        if ids.len() == ORDERS {
-            break;
-        }
-        assert!(
-            std::time::Instant::now() < deadline,
-            "only {} of {ORDERS} bookings were exported",
-            ids.len()
-        );
-        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-    }
+    let told = show.get("/v1/accounts/me/export", &[("authorization", &bearer)]).await.json();
+    let listed = told["bookings"].as_array().unwrap();
+    let ids: std::collections::BTreeSet<_> = listed.iter().map(|order| order["id"].to_string()).collect();
+    assert_eq!((listed.len(), ids.len()), (ORDERS, ORDERS), "every booking is listed once");
     show.close().await;
 }
 

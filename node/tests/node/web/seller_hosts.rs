@@ -260,7 +260,7 @@ async fn a_code_gives_only_its_browser_a_session_without_staff_rights() {
     assert_eq!(shop.get(&path).await.status, 410, "also while its uses cannot be counted");
     drop(stalled);
     let own = pay(&mut shop, &checkout).await;
-    wait_for(&mut platform, "/bookings", |page| body_text(page).contains("/bookings/ord_")).await;
+    assert!(body_text(&platform.get("/bookings").await).contains("/bookings/ord_"));
     assert!(body_text(&shop.get("/bookings").await).contains(&own));
     let mut other_shop = sign_in(&fixture, OTHER_HOST, &mut platform).await;
     assert!(!body_text(&other_shop.get("/bookings").await).contains(&own));
