@@ -37,7 +37,7 @@ pub(crate) async fn stall(replica: &Replica) -> mpsc::Sender<()> {
 /// Retries a hold whose abandoned first attempt is not applied yet, while a guard rejects new holds.
 async fn retry_during_stall(show: &SalesFixture) {
     let replica = &show.house.app.replica;
-    let context = RequestContext::new(show.house.app.clone(), None);
+    let mut context = RequestContext::new(show.house.app.clone(), None);
     let key = Some(KEY);
     let request = HoldRequest {
         performance: show.performance,
@@ -60,9 +60,11 @@ async fn retry_during_stall(show: &SalesFixture) {
     while matches!(replica.is_key_unused(show.performance.partition(), KEY).await, Err(Failure::Overloaded)) {
     }
     place_hold(&context, key, request.clone(), None).await.unwrap();
+    // With the same IP address, the newcomer would inherit the first buyer's place in the queue.
+    context.ip = [192, 0, 2, 1].into();
     let newcomer =
         place_hold(&context, Some(RequestKey { id: 8, body: 8 }), request, None).await.unwrap_err();
-    assert!(newcomer.status().is_client_error() && newcomer.code() != "seats-taken");
+    assert!(newcomer.status().is_client_error() && newcomer.code() != "seats-taken", "{newcomer:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
