@@ -14,6 +14,10 @@ use parking_lot::Mutex;
 
 pub use self::monitor::run_load_monitor;
 
+/// The purchase limit leaves room for purchases that wait for the gateway. If they wait for the node itself, a quarter of
+/// it is enough to fill the log's entries.
+const DELAYED_LIMIT_DIVISOR: usize = 4;
+
 /// Work that an overloaded node may give up, cheapest loss first. Payments, checkouts of existing holds, scans and
 /// consensus have no class, because they are never shed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,8 +109,18 @@ impl LoadShedder {
     /// Returns whether too many purchases are in flight. Unlike the shedding level, this reacts to a surge at once.
     #[must_use]
     pub fn is_over_purchase_limit(&self) -> bool {
+        self.exceeds_purchase_limit(1)
+    }
+
+    /// Returns whether another purchase would only lengthen the queue of those in flight.
+    pub(crate) fn has_enough_purchases(&self) -> bool {
+        let is_delayed = self.is_shedding(WorkClass::LiveUpdates);
+        self.exceeds_purchase_limit(if is_delayed { DELAYED_LIMIT_DIVISOR } else { 1 })
+    }
+
+    fn exceeds_purchase_limit(&self, divisor: usize) -> bool {
         let max = self.purchases_max.load(Ordering::Relaxed) as usize;
-        max > 0 && self.purchases.count().saturating_sub(self.turned_away.count()) > max
+        max > 0 && self.purchases.count().saturating_sub(self.turned_away.count()) > max / divisor
     }
 
     /// Returns the number of classes that are being shed.
@@ -142,5 +156,28 @@ impl LoadShedder {
     #[must_use]
     pub fn latest_sample(&self) -> LoadSample {
         *self.latest.lock()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_delayed_node_has_enough_purchases_below_its_limit() {
+        let delayed = Some(WorkClass::LiveUpdates);
+        for (limit, shed, in_flight, expected) in [
+            (100, Some(WorkClass::Background), 100, false),
+            (100, None, 101, true),
+            (100, delayed, 25, false),
+            (100, delayed, 26, true),
+            (0, delayed, 26, false),
+        ] {
+            let load = LoadShedder::default();
+            load.set_purchase_limit(limit);
+            load.shed_up_to(shed);
+            let _purchases: Vec<_> = (0..in_flight).map(|_purchase| load.purchases.enter()).collect();
+            assert_eq!(load.has_enough_purchases(), expected, "{in_flight} of {limit}, shedding {shed:?}");
+        }
     }
 }

@@ -266,7 +266,7 @@ fn check_unscheduled_room(
     }
     // Guests without a cookie can share an IP address, so each of their requests gets a place of its own.
     let known = first.map(|(_place, token)| token).filter(|token| token.owner == owner);
-    if !is_gateway_busy && !context.load.is_over_purchase_limit() && unscheduled.spare.take() {
+    if !is_gateway_busy && !context.load.has_enough_purchases() && unscheduled.spare.take() {
         if let Some(token) = known {
             unscheduled.retries.remove(&(client, arrival_place(token.joined_ms, token.visitor)));
         }
