@@ -39,7 +39,7 @@ pub(crate) async fn call_ok(
 }
 
 /// Waits until the earlier requests are in the audit log. A slow node stores an entry after its response.
-async fn wait_for_audit_entries(show: &SalesFixture) {
+pub(crate) async fn wait_for_audit_entries(show: &SalesFixture) {
     let stored = async {
         while !fetch_metrics(&show.house.app).await.contains("\nmarquee_audit_entries_pending 0\n") {
             tokio::time::sleep(Duration::from_millis(20)).await;

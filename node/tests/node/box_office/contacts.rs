@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
 use crate::accounts::email_verification::confirm_email;
+use crate::accounts::organizations::wait_for_audit_entries;
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::messaging::transactional_email::start_with_mail;
 use crate::organizer::organizer_browser;
@@ -66,6 +67,7 @@ async fn the_newest_entry_of_each_field_wins_and_only_staff_see_it() {
     assert_eq!(seller.get(&format!("bookings/{first}/customer")).await["contact"], corrected);
     assert!(known_customers(&show, &clerk, "3125550100").await.is_empty());
     assert!(body_text(&staff.get("/organizer/customers.csv").await).contains(",'=1+1,,<b>Aisle</b>"));
+    wait_for_audit_entries(&show).await;
     let log = staff.get("/organizer/audit.csv").await;
     assert!(body_text(&log).contains("bookings.customer.submit") && !body_text(&log).contains("1+1"));
 

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::accounts::organization_status::{Seller, id_of};
+use crate::accounts::organizations::wait_for_audit_entries;
 use crate::fixtures::sales_fixture::SalesFixture;
 use crate::fixtures::test_node::TestResponse;
 use crate::gift_cards::sales::{gift_card, offer};
@@ -76,6 +77,7 @@ async fn corrections_and_payouts_are_checked_audited_and_end_the_refund_of_the_s
     assert_eq!(field_value(&outdated, "expected_balance"), "4000");
     let paid = staff.submit(&outdated, &path, &form("pay-out", "4000")).await;
     assert_shows(&staff.follow(&paid).await, 200, &["$27.50", "Balance corrected", "Paid out"]);
+    wait_for_audit_entries(&show).await;
     let log = staff.get("/organizer/audit.csv").await;
     for detail in ["corrected the balance of $30.00 on", "balance $40.00", "paid out $12.50 from"] {
         assert!(body_text(&log).contains(detail), "{detail} is not in {log:?}");
@@ -146,6 +148,7 @@ async fn expired_cards_are_listed_exported_extended_and_written_off() {
     assert_shows(&page, 200, &["2 expired cards", "$12.00"]);
     let done = staff.submit(&page, &path, &[("reason", "Year end")]).await;
     assert_shows(&staff.follow(&done).await, 200, &["No expired card is left"]);
+    wait_for_audit_entries(&show).await;
     let log = staff.get("/organizer/audit.csv").await;
     for detail in ["cards imported: 4, worth $32.00", "expired cards written off: 2, worth $12.00"] {
         assert!(body_text(&log).contains(detail), "{detail} is not in {log:?}");
@@ -175,6 +178,7 @@ async fn a_suspended_seller_cannot_end_the_claims_of_its_buyers() {
 
     seller.set_status("active").await;
     seller.ok("POST", &cancellation, json!({"as_credit": true})).await;
+    wait_for_audit_entries(&show).await;
     let log = organizer_browser(&show.house).get("/organizer/audit.csv").await;
     assert!(body_text(&log).contains("refunded as credit: $45.00"), "{log:?}");
     show.close().await;

@@ -9,6 +9,7 @@ use marquee_ledger::{Command, OrderId, PerformanceId, Request};
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
+use crate::accounts::organizations::wait_for_audit_entries;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
 use crate::organizer::{expect_redirect, organizer_browser, signed_in_browser};
@@ -192,6 +193,7 @@ async fn staff_correct_an_answer_and_the_history_has_no_value() {
     assert_eq!(changed["answers"][0]["answer"], "Vegan");
     let history = changed["history"].as_array().unwrap();
     assert_eq!(history.iter().filter(|entry| entry["questions"] == json!(["diet"])).count(), 3);
+    wait_for_audit_entries(&show).await;
     let log = organizer_browser(&show.house).get("/organizer/audit.csv").await;
     assert_shows(&log, 200, &["answers: diet"]);
     let records = format!("{} {}", changed["history"], body_text(&log));
