@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 
 pub use self::monitor::run_load_monitor;
 
-/// The purchase limit leaves room for purchases that wait for the gateway. If they wait for the node itself, a quarter of
-/// it is enough to fill the log's entries.
+/// The purchase limit allows for a slow gateway. On a node that is short of CPU time, more than a quarter of that many
+/// purchases add latency but no throughput.
 const DELAYED_LIMIT_DIVISOR: usize = 4;
 
 /// Work that an overloaded node may give up, cheapest loss first. Payments, checkouts of existing holds, scans and

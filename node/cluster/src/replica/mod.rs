@@ -123,7 +123,7 @@ impl Replica {
         let ReplicaOptions { mut group, network, founds, ledger, level_max, clock, context } = options;
         let id = group.id;
         let index_tasks = Arc::<unindexed_orders::IndexTasks>::default();
-        // It comes first, because another listener can tell the buyer about the order.
+        // This listener runs first, because another can notify the buyer.
         listeners.insert(0, Arc::clone(&index_tasks) as _);
         let audience = Subscribers {
             revocations: Arc::clone(&context.revocations),

@@ -53,7 +53,10 @@ impl IndexTasks {
 impl Replica {
     /// Returns up to `limit` of an account's orders that precede `before`, newest first. An order of this group is
     /// included as soon as it is placed, and one of another group once it is indexed.
-    pub(crate) fn account_order_ids(
+    ///
+    /// # Errors
+    /// If reading the state fails.
+    pub fn account_order_ids(
         &self,
         state: &Snapshot,
         account: AccountId,

@@ -72,7 +72,7 @@ pub async fn load_seller_opt_outs(context: &RequestContext) -> Result<Vec<Seller
 async fn candidate_sellers(replica: &Replica, account: &Account) -> Result<Vec<OrganizationId>, Failure> {
     let query = OrdersByEmailQuery { to: account.email.clone(), limit: usize::MAX };
     let mut orders = replica.query_shard(shard_of(&account.email), query).await?;
-    orders.extend(replica.snapshot()?.accounts().orders(account.id, None, usize::MAX)?);
+    orders.extend(replica.account_order_ids(&replica.snapshot()?, account.id, None, usize::MAX)?);
     let mut venues: BTreeSet<u32> = orders.iter().map(|order| order.partition()).collect();
     let notifications = replica.snapshot()?.messages().notifications(account.id, None, usize::MAX)?;
     for notification in notifications {

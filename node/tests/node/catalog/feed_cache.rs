@@ -95,9 +95,6 @@ async fn own_changes_show_at_once_and_only_in_the_own_feed() {
     });
     let booking = ann.write("POST", &format!("/v1/events/{event}/bookings"), order).await;
     let id = booking["id"].as_str().unwrap();
-    // The outbox does the same, at any time after the response.
-    let index = Command::IndexOrder { account: ann.id().await, order: id.parse().unwrap() };
-    show.house.app.replica.submit_accounts(None, index).await.unwrap().unwrap();
     assert_eq!(ann.item(event).await, Value::Null);
     assert_eq!(bob.item(event).await["title"], "Quartet");
     ann.write("POST", &format!("/v1/bookings/{id}/cancellation"), json!({})).await;

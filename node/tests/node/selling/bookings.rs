@@ -190,8 +190,8 @@ async fn bookings_are_listed_before_the_outbox_has_indexed_them() {
     show.house.app.outbox.stop().await;
     let mut placed = Vec::new();
     for _order in 0..3 {
-        let wish = json!({"best_available": {"quantity": 1}});
-        let hold = show.post(&show.performance_path("holds"), &headers, &wish).await.json();
+        let seat = json!({"best_available": {"quantity": 1}});
+        let hold = show.post(&show.performance_path("holds"), &headers, &seat).await.json();
         let body = json!({"hold_id": hold["id"], "payment": {"method": "card_ok"}});
         placed.insert(0, show.post("/v1/bookings", &headers, &body).await.json()["id"].clone());
     }

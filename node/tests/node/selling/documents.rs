@@ -537,8 +537,8 @@ async fn account_export_includes_every_booking() {
         let bought = show.post(&path, &headers, &body).await;
         assert_eq!(bought.status, 201, "{bought:?}");
     }
-    let told = show.get("/v1/accounts/me/export", &[("authorization", &bearer)]).await.json();
-    let listed = told["bookings"].as_array().unwrap();
+    let export = show.get("/v1/accounts/me/export", &[("authorization", &bearer)]).await.json();
+    let listed = export["bookings"].as_array().unwrap();
     let ids: std::collections::BTreeSet<_> = listed.iter().map(|order| order["id"].to_string()).collect();
     assert_eq!((listed.len(), ids.len()), (ORDERS, ORDERS), "every booking is listed once");
     show.close().await;

@@ -137,7 +137,7 @@ pub fn authorize_ticket_erasure(
 /// Returns the data that deleting an account would leave in its orders, or `None` if a venue does not respond. Call it
 /// on the account's group.
 pub(crate) async fn preview_account_erasure(replica: &Replica, account: AccountId) -> Option<RetainedData> {
-    let mut ids = replica.snapshot().ok()?.accounts().orders(account, None, usize::MAX).ok()?;
+    let mut ids = replica.account_order_ids(&replica.snapshot().ok()?, account, None, usize::MAX).ok()?;
     ids.sort_unstable_by_key(|id| id.partition());
     let (deadline, mut retained) = (tokio::time::Instant::now() + REPORT_TIMEOUT, RetainedData::default());
     while let Some(venue) = ids.last().map(|id| id.partition()) {
