@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 pub use self::monitor::run_load_monitor;
 
 /// The purchase limit allows for a slow gateway. On a node that is short of CPU time, more than a quarter of that many
-/// purchases add latency but no throughput.
+/// purchases add much latency and little throughput.
 const DELAYED_LIMIT_DIVISOR: usize = 4;
 
 /// Work that an overloaded node may give up, cheapest loss first. Payments, checkouts of existing holds, scans and
@@ -112,7 +112,7 @@ impl LoadShedder {
         self.exceeds_purchase_limit(1)
     }
 
-    /// Returns whether another purchase would only lengthen the queue of those in flight.
+    /// Returns whether another purchase would mostly lengthen the queue of those in flight.
     pub(crate) fn has_enough_purchases(&self) -> bool {
         let is_delayed = self.is_shedding(WorkClass::LiveUpdates);
         self.exceeds_purchase_limit(if is_delayed { DELAYED_LIMIT_DIVISOR } else { 1 })
