@@ -46,7 +46,7 @@ spec:
                 matchLabels: { app: marquee }
       containers:
         - name: marquee
-          image: registry.example.com/marquee:0.1.1
+          image: registry.example.com/marquee:0.1.2
           command: [marquee-start]
           env:
             - name: POD_NAME

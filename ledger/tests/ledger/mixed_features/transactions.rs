@@ -10,7 +10,7 @@ use super::{
 
 pub(super) const NEWEST_LEVEL: Level = levels::WHOLE_PURCHASES;
 /// Clusters run at this level until their last node is upgraded.
-const RELEASED_LEVEL: Level = Level(20);
+const RELEASED_LEVEL: Level = Level(21);
 const STEPS: usize = 90;
 
 const TRANSACTION_ACTIONS: &[(u32, Action)] = &[
