@@ -206,3 +206,6 @@ pub const OWED_PAYOUTS: Level = Level(21);
 /// From this feature level on, merging a box office and adopting from a backup check seats alike, and a subscriber's kept
 /// seats count as free for their own order. Tills accept cards while online sales are paused.
 pub const SHARED_RECOVERY: Level = Level(21);
+
+/// A venue can be assigned to a box office, and moves there and back as the box office opens and closes.
+pub const ASSIGNED_VENUES: Level = Level(22);

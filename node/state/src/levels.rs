@@ -32,6 +32,7 @@
 //! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. A till's closing does not count adopted cash again. |
 //! | 20 | 22 | Price lists can follow the program day. Orders have an extension record. Refunds name lines, and recorded payments can be reversed. A returning box office is merged. |
 //! | 21 | 23 | All remaining dates of a purchase can be refunded at once. Each invoice has its own receivable, and a percentage fee stays with its performance. Events have a note for visitors. Takeovers and restores share one check of seats. |
+//! | 22 | 24 | Venues can be assigned to box offices. |
 //!
 //! # Changing a stored type or a rule
 //!
@@ -73,7 +74,7 @@ use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas
 /// support it.
-pub const LATEST: Level = Level(21);
+pub const LATEST: Level = Level(22);
 
 /// From this level on, a venue's source can cancel a move without the destination, or take the venue back.
 pub const MOVE_DECISIONS: Level = Level(20);
@@ -244,6 +245,9 @@ pub const PENDING_CANCELLATIONS: Level = Level(21);
 
 /// Every replica understands `cluster.payments.gateway = "none"`.
 pub const NO_GATEWAY: Level = Level(21);
+
+/// Venues can be assigned to box offices.
+pub const ASSIGNED_VENUES: Level = marquee_ledger::levels::ASSIGNED_VENUES;
 
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.

@@ -8,7 +8,7 @@ use super::{
     ACTIONS, Action, ORDER_LINE_ACTIONS, RECOVERY_ACTIONS, SEARCH_SEQUENCES_MAX, selected_seeds, take_steps,
 };
 
-pub(super) const NEWEST_LEVEL: Level = levels::WHOLE_PURCHASES;
+pub(super) const NEWEST_LEVEL: Level = levels::ASSIGNED_VENUES;
 /// Clusters run at this level until their last node is upgraded.
 const RELEASED_LEVEL: Level = Level(21);
 const STEPS: usize = 90;
