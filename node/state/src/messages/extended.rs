@@ -3,7 +3,7 @@
 //! They share the tables, the delivery queue, retention and erasure with other messages. They are sent despite
 //! opt-outs and earlier bounces, so a sender that lets a user choose the recipient must count a quota.
 
-use marquee_ledger::{HoldId, Money, OrderId, OrganizationId, PackageId, PerformanceId, RenewalId};
+use marquee_ledger::{HoldId, Money, OrderId, OrganizationId, PackageId, PerformanceId, RenewalId, VenueId};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -34,6 +34,40 @@ pub enum ExtendedSubject {
     /// A rollback lost this order, and its whole payment was refunded at the gateway.
     #[stored(since = 20, fields = 3)]
     LostPaymentRefunded(OrderId, PerformanceId, Money),
+    /// A notice to an owner about the box office node that a venue is assigned to.
+    #[stored(since = 22, fields = 2)]
+    BoxOffice(VenueId, BoxOfficeNotice),
+}
+
+/// The start or end of a problem with a venue's box office node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[non_exhaustive]
+pub enum BoxOfficeNotice {
+    /// The box office is open and offline, so the venue does not sell online.
+    #[stored(since = 22)]
+    Offline,
+    /// The venue is no longer cut off.
+    #[stored(since = 22)]
+    OfflineEnded,
+    /// The box office should have opened by now, so the tills need the internet.
+    #[stored(since = 22)]
+    Overdue,
+    /// The box office has opened, or no longer needs to.
+    #[stored(since = 22)]
+    OverdueEnded,
+}
+
+impl BoxOfficeNotice {
+    /// Returns the notice's name in translation keys.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Offline => "office-offline",
+            Self::OfflineEnded => "office-offline-ended",
+            Self::Overdue => "office-overdue",
+            Self::OverdueEnded => "office-overdue-ended",
+        }
+    }
 }
 
 /// A change to a storefront's host name that the organization's owners must know about.
@@ -80,7 +114,10 @@ impl ExtendedSubject {
             Self::RenewalInvitation(package, _) | Self::RenewalReminder(package, _) => {
                 Some(package.partition())
             }
-            Self::PayoutConnected(_) | Self::HostName(..) | Self::LostPaymentRefunded(..) => None,
+            Self::PayoutConnected(_)
+            | Self::HostName(..)
+            | Self::LostPaymentRefunded(..)
+            | Self::BoxOffice(..) => None,
         }
     }
 }

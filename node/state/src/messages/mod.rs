@@ -55,8 +55,8 @@ pub use announcements::{Announcement, AnnouncementContent};
 pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
 pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
 pub use extended::{
-    ExtendedCommand, ExtendedDraft, ExtendedMessage, ExtendedOutcome, ExtendedRefusal, ExtendedResult,
-    ExtendedSubject, HostNotice,
+    BoxOfficeNotice, ExtendedCommand, ExtendedDraft, ExtendedMessage, ExtendedOutcome, ExtendedRefusal,
+    ExtendedResult, ExtendedSubject, HostNotice,
 };
 pub use notifications::{NewNotification, Notification, NotificationContent};
 pub use opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
