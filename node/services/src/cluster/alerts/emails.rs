@@ -1,4 +1,6 @@
 //! Writes the alert e-mails, and retries them until an SMTP server accepts them.
+//!
+//! Each attempt writes its e-mail from the current status, so a delayed one gives no outdated advice.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,49 +9,152 @@ use marquee_mail::{Email, Mailer, SendError};
 use marquee_retry::Backoff;
 use serde::{Deserialize, Serialize};
 
-use super::tracker::{Announcements, is_announced};
-use crate::cluster::status_types::ClusterStatusBody;
+use super::tracker::{Announcement, ProblemKey, is_announced};
+use crate::cluster::status_types::{ClusterStatusBody, HealthFinding};
 use crate::timestamps::format_timestamp;
 
 const RETRY_BACKOFF: Backoff = Backoff::exponential(Duration::from_secs(15), Duration::from_secs(300));
-/// Beyond this number of unsent alerts, the oldest is dropped.
-const UNSENT_MAX: usize = 20;
 const SUBJECT_CHARS_MAX: usize = 150;
 
-/// The alerts that some operator has not been sent yet, oldest first.
+/// The announcements that some operator has not been sent yet, oldest first. An operator waits for at most one
+/// beginning and one end of each problem.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct AlertQueue {
-    unsent: Vec<Alert>,
+    pending: Vec<PendingAnnouncement>,
     failures: u32,
     retry_at_ms: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Alert {
-    id: String,
-    subject: String,
-    text: String,
-    sent_to: BTreeSet<String>,
+struct PendingAnnouncement {
+    announcement: Announcement,
+    /// The e-mail addresses of the operators who have not been sent it.
+    recipients: BTreeSet<String>,
 }
 
-impl Alert {
-    /// Writes one e-mail about all announcements, or returns `None` if there are none.
-    pub(super) fn write(
-        due: &Announcements,
+/// The contents of one e-mail.
+#[derive(Default)]
+struct Alert<'a> {
+    /// Each problem with the time at which it was first observed.
+    begun: Vec<(&'a HealthFinding, u64)>,
+    /// Each problem's description, with the time at which it disappeared.
+    ended: Vec<(&'a str, u64)>,
+}
+
+impl AlertQueue {
+    pub(super) const fn is_empty(&self) -> bool {
+        self.pending.is_empty()
+    }
+
+    /// Queues an announcement. An operator who was not sent a problem before its end is sent neither.
+    pub(super) fn push(&mut self, announcement: Announcement, operators: &BTreeSet<String>) {
+        let mut recipients = operators.clone();
+        if let Announcement::Ended { problem, words, .. } = &announcement
+            && let Some(index) = self.pending.iter().position(|pending| pending.begins(problem))
+        {
+            recipients = &recipients - &self.pending.remove(index).recipients;
+            tracing::warn!(problem = words, "dropped an unsent alert, because its problem has ended");
+        }
+        self.pending.push(PendingAnnouncement { announcement, recipients });
+        self.retry_at_ms = 0;
+    }
+
+    /// Sends each operator one e-mail with their announcements. A problem that `status` lacks waits until it returns
+    /// or ends.
+    pub(super) async fn send(
+        &mut self,
+        mailer: &Mailer,
+        operators: &BTreeSet<String>,
         status: &ClusterStatusBody,
         url: &str,
         now_ms: u64,
-    ) -> Option<Self> {
-        let (label, headline) = match due.begun.first() {
-            Some((cause, _since_ms)) => ("Problem", &cause.words),
-            None => ("Resolved", &due.ended.first()?.0),
+    ) {
+        if now_ms < self.retry_at_ms {
+            return;
+        }
+        let mut causes = status.causes();
+        causes.retain(is_announced);
+        let mut has_failed = false;
+        for operator in operators {
+            let mut alert = Alert::default();
+            let mut included = Vec::new();
+            for PendingAnnouncement { announcement, recipients } in &mut self.pending {
+                if recipients.contains(operator) && alert.add(announcement, &causes) {
+                    included.push(recipients);
+                }
+            }
+            let Some(email) = alert.to_email(operator, &causes, &status.answered_by, url, now_ms) else {
+                continue;
+            };
+            match mailer.send_alert(&email).await {
+                Ok(()) => tracing::info!(subject = email.subject, "e-mailed an alert to an operator"),
+                Err(SendError::Now { because }) => {
+                    tracing::warn!(because, "failed to e-mail an alert to an operator; will retry");
+                    has_failed = true;
+                    continue;
+                }
+                Err(SendError::Never { because } | SendError::NoMailbox { because }) => {
+                    tracing::error!(
+                        because,
+                        "failed to e-mail an alert; check the operator's e-mail address"
+                    );
+                }
+            }
+            for recipients in included {
+                recipients.remove(operator);
+            }
+        }
+        self.pending.retain(|pending| !pending.recipients.is_disjoint(operators));
+        if has_failed {
+            self.retry_at_ms = now_ms + RETRY_BACKOFF.delay_ms(self.failures);
+            self.failures += 1;
+        } else {
+            self.failures = 0;
+        }
+    }
+}
+
+impl PendingAnnouncement {
+    fn begins(&self, key: &ProblemKey) -> bool {
+        matches!(&self.announcement, Announcement::Begun { problem, .. } if problem == key)
+    }
+}
+
+impl<'a> Alert<'a> {
+    /// Adds an announcement, or returns false if its problem is not among the current `causes`.
+    fn add(&mut self, announcement: &'a Announcement, causes: &'a [HealthFinding]) -> bool {
+        match announcement {
+            Announcement::Begun { problem, since_ms } => {
+                let Some(cause) = causes.iter().find(|cause| ProblemKey::of(cause) == *problem) else {
+                    return false;
+                };
+                self.begun.push((cause, *since_ms));
+            }
+            Announcement::Ended { words, ended_ms, .. } => self.ended.push((words, *ended_ms)),
+        }
+        true
+    }
+
+    /// Returns `None` if there is nothing to announce. `node` is the sender.
+    fn to_email(
+        &self,
+        to: &str,
+        causes: &[HealthFinding],
+        node: &str,
+        url: &str,
+        now_ms: u64,
+    ) -> Option<Email> {
+        let (label, headline) = match self.begun.first() {
+            Some((cause, _since_ms)) => ("Problem", cause.words.as_str()),
+            None => ("Resolved", self.ended.first()?.0),
         };
         let host = url.split_once("://").map_or(url, |(_scheme, host)| host);
-        let sentence = headline.split_once(". ").map_or(headline.as_str(), |(first, _rest)| first);
+        let sentence = headline.split_once(". ").map_or(headline, |(first, _rest)| first);
         let subject = format!("{label} at {host}: {}", sentence.trim_end_matches('.'));
 
         let mut paragraphs = Vec::new();
-        for (cause, since_ms) in &due.begun {
+        for (cause, since_ms) in &self.begun {
             let since = format_timestamp(*since_ms);
             paragraphs.push(format!(
                 "Problem since {since} ({}, {}):\n{}",
@@ -57,18 +162,15 @@ impl Alert {
             ));
             paragraphs.push(format!("What to do:\n{}", cause.action));
         }
-        for (words, ended_ms) in &due.ended {
+        for (words, ended_ms) in &self.ended {
             paragraphs.push(format!(
                 "This problem ended at {}. It was reported as:\n{words}",
                 format_timestamp(*ended_ms)
             ));
         }
-        let mut others = status.causes();
-        others
-            .retain(|other| is_announced(other) && due.begun.iter().all(|(cause, _since_ms)| cause != other));
-        paragraphs
-            .extend(others.iter().map(|other| format!("Still open:\n{}\n{}", other.words, other.action)));
-        if others.is_empty() && due.begun.is_empty() {
+        let others = causes.iter().filter(|other| self.begun.iter().all(|(cause, _since_ms)| cause != other));
+        paragraphs.extend(others.map(|other| format!("Still open:\n{}\n{}", other.words, other.action)));
+        if causes.is_empty() {
             paragraphs.push("The cluster is healthy.".to_owned());
         }
         paragraphs.push(format!(
@@ -76,67 +178,17 @@ impl Alert {
              marquee cluster status --config /etc/marquee/node.toml\n\
              The other commands need the same --config option."
         ));
-        let node = &status.answered_by;
         paragraphs.push(format!("Marquee node {node} sent this e-mail to all operators.\n"));
-        Some(Self {
+        let text = paragraphs.join("\n\n");
+        let escaped = text.replace('&', "&amp;").replace('<', "&lt;");
+        Some(Email {
+            to: to.to_owned(),
             id: format!("alert.{node}.{now_ms}"),
             subject: subject.chars().take(SUBJECT_CHARS_MAX).collect(),
-            text: paragraphs.join("\n\n"),
-            sent_to: BTreeSet::new(),
-        })
-    }
-
-    fn to_email(&self, to: &str) -> Email {
-        let escaped = self.text.replace('&', "&amp;").replace('<', "&lt;");
-        Email {
-            to: to.to_owned(),
-            id: self.id.clone(),
-            subject: self.subject.clone(),
-            text: self.text.clone(),
+            text,
             html: format!("<p>{}</p>", escaped.replace('\n', "<br>\n")),
             ..Email::default()
-        }
-    }
-}
-
-impl AlertQueue {
-    pub(super) fn push(&mut self, alert: Alert) {
-        if self.unsent.len() == UNSENT_MAX {
-            self.unsent.remove(0);
-        }
-        self.unsent.push(alert);
-        self.retry_at_ms = 0;
-    }
-
-    /// Sends each operator the alerts in order, up to the first one that must be retried.
-    pub(super) async fn send(&mut self, mailer: &Mailer, operators: &BTreeSet<String>, now_ms: u64) {
-        if self.unsent.is_empty() || now_ms < self.retry_at_ms {
-            return;
-        }
-        for operator in operators {
-            for alert in &mut self.unsent {
-                if alert.sent_to.contains(operator) {
-                    continue;
-                }
-                match mailer.send_alert(&alert.to_email(operator)).await {
-                    Ok(()) => tracing::info!(subject = alert.subject, "e-mailed an alert to an operator"),
-                    Err(SendError::Now { because }) => {
-                        tracing::warn!(because, "failed to e-mail an alert to an operator; will retry");
-                        break;
-                    }
-                    Err(SendError::Never { because } | SendError::NoMailbox { because }) => {
-                        tracing::error!(
-                            because,
-                            "failed to e-mail an alert; check the operator's e-mail address"
-                        );
-                    }
-                }
-                alert.sent_to.insert(operator.clone());
-            }
-        }
-        self.unsent.retain(|alert| !operators.is_subset(&alert.sent_to));
-        self.retry_at_ms = now_ms + RETRY_BACKOFF.delay_ms(self.failures);
-        self.failures = if self.unsent.is_empty() { 0 } else { self.failures + 1 };
+        })
     }
 }
 
@@ -148,41 +200,91 @@ mod tests {
     use super::*;
     use crate::cluster::causes::tests::status_without;
 
-    fn end_of(words: &str, status: &ClusterStatusBody) -> Alert {
-        let due = Announcements { begun: Vec::new(), ended: vec![(words.to_owned(), 0)] };
-        Alert::write(&due, status, "https://tickets.example.com", 0).unwrap()
+    const URL: &str = "https://tickets.example.com";
+
+    /// A queue for two operators. Its SMTP server accepts the first e-mail, and then asks for retries.
+    struct Fixture {
+        server: MockSmtpServer,
+        mailer: Mailer,
+        operators: BTreeSet<String>,
+        queue: AlertQueue,
+    }
+
+    impl Fixture {
+        /// Announces that `n3` is down, which reaches only Ann.
+        async fn after_first_attempt() -> Self {
+            let server = MockSmtpServer::start(1).await;
+            server.reject_with("451 4.7.1 Try again later");
+            let options = MailerOptions {
+                from: "tickets@example.com".to_owned(),
+                servers: vec![ServerOptions { url: server.url.clone(), credentials: None, per_second: None }],
+                timeout: Duration::from_secs(30),
+                connections: 1,
+                dkim: None,
+            };
+            let mailer = Mailer::new(&options).unwrap();
+            let operators = BTreeSet::from(["ann@example.org".to_owned(), "bob@example.org".to_owned()]);
+            let mut queue = AlertQueue::default();
+            queue.push(Announcement::Begun { problem: node_down(), since_ms: 0 }, &operators);
+            let mut fixture = Self { server, mailer, operators, queue };
+            assert_eq!(fixture.send(&["n3"], 0).await, ["ann Problem"]);
+            fixture.server.accept_next(9);
+            fixture
+        }
+
+        /// Returns the recipient and the subject's first word of each e-mail that the attempt delivers.
+        async fn send(&mut self, down: &[&str], now_ms: u64) -> Vec<String> {
+            let before = self.server.taken.lock().len();
+            self.queue.send(&self.mailer, &self.operators, &status_without(down), URL, now_ms).await;
+            let mut delivered = Vec::new();
+            for email in &self.server.taken.lock()[before..] {
+                let text = String::from_utf8_lossy(&email.1);
+                let word = |header| {
+                    text.lines().find_map(|line| line.strip_prefix(header)?.split([' ', '@']).next())
+                };
+                delivered.push(format!("{} {}", word("To: ").unwrap(), word("Subject: ").unwrap()));
+            }
+            delivered
+        }
+    }
+
+    fn node_down() -> ProblemKey {
+        ProblemKey::of(&status_without(&["n3"]).causes()[0])
     }
 
     #[test]
     fn the_end_of_a_problem_lists_what_is_still_open() {
-        let alert = end_of("A <b> is down. More.", &status_without(&["n3"]));
-        assert_eq!(alert.subject, "Resolved at tickets.example.com: A <b> is down");
-        assert!(alert.text.contains("Still open:\nn3 (node-n3) is not responding."), "{}", alert.text);
-        assert!(!alert.text.contains("healthy") && !alert.to_email("ops@example.org").html.contains("<b>"));
-        assert!(end_of("Down.", &status_without(&[])).text.contains("The cluster is healthy."));
+        let alert = Alert { begun: Vec::new(), ended: vec![("A <b> is down. More.", 0)] };
+        let write =
+            |down| alert.to_email("ops@example.org", &status_without(down).causes(), "n1", URL, 0).unwrap();
+        let email = write(&["n3"]);
+        assert_eq!(email.subject, "Resolved at tickets.example.com: A <b> is down");
+        assert!(email.text.contains("Still open:\nn3 (node-n3) is not responding."), "{}", email.text);
+        assert!(!email.text.contains("healthy") && !email.html.contains("<b>"));
+        assert!(write(&[]).text.contains("The cluster is healthy."));
     }
 
     #[tokio::test]
     async fn a_failed_alert_is_retried_only_for_the_operators_who_lack_it() {
-        let server = MockSmtpServer::start(1).await;
-        server.reject_with("451 4.7.1 Try again later");
-        let options = MailerOptions {
-            from: "tickets@example.com".to_owned(),
-            servers: vec![ServerOptions { url: server.url.clone(), credentials: None, per_second: None }],
-            timeout: Duration::from_secs(30),
-            connections: 1,
-            dkim: None,
-        };
-        let mailer = Mailer::new(&options).unwrap();
-        let operators = BTreeSet::from(["ann@example.org".to_owned(), "bob@example.org".to_owned()]);
-        let mut queue = AlertQueue::default();
-        queue.push(end_of("Down.", &status_without(&[])));
-        queue.send(&mailer, &operators, 0).await;
-        server.accept_next(9);
-        for (now_ms, sent) in [(14_999, 1), (15_000, 2), (900_000, 2)] {
-            queue.send(&mailer, &operators, now_ms).await;
-            assert_eq!(server.taken.lock().len(), sent, "at {now_ms}");
-        }
-        assert!(String::from_utf8_lossy(&server.taken.lock()[1].1).contains("To: bob@example.org"));
+        let mut fixture = Fixture::after_first_attempt().await;
+        assert!(fixture.send(&["n3"], 14_999).await.is_empty());
+        assert_eq!(fixture.send(&["n3"], 15_000).await, ["bob Problem"]);
+        assert!(fixture.queue.is_empty());
+    }
+
+    #[tokio::test]
+    async fn an_unsent_alert_waits_while_its_problem_is_absent() {
+        let mut fixture = Fixture::after_first_attempt().await;
+        assert!(fixture.send(&[], 15_000).await.is_empty());
+        assert_eq!(fixture.send(&["n3"], 15_001).await, ["bob Problem"]);
+    }
+
+    #[tokio::test]
+    async fn only_operators_who_were_sent_a_problem_are_sent_its_end() {
+        let mut fixture = Fixture::after_first_attempt().await;
+        let end = Announcement::Ended { problem: node_down(), words: "Down.".to_owned(), ended_ms: 1 };
+        fixture.queue.push(end, &fixture.operators);
+        assert_eq!(fixture.send(&[], 2).await, ["ann Resolved"]);
+        assert!(fixture.queue.is_empty());
     }
 }

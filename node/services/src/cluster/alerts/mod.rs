@@ -23,7 +23,7 @@ use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
-use self::emails::{Alert, AlertQueue};
+use self::emails::AlertQueue;
 use self::tracker::ProblemTracker;
 use super::{ExtendedCondition, ExtendedConditionKind, collect_cluster_status};
 use crate::NodeServices;
@@ -92,17 +92,17 @@ impl AlertState {
         let is_sender = elect_sender(services, missing.is_none());
         let Some(mailer) = mailer.filter(|_mailer| missing.is_none()) else { return };
 
-        let now_ms = services.replica().clock_ms();
-        if is_sender || !self.problems.is_idle() {
-            let status = collect_cluster_status(services, 0).await;
-            let causes = if is_sender { status.causes() } else { Vec::new() };
-            let delay_ms = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
-            let due = self.problems.update(&status, &causes, delay_ms, now_ms);
-            if let Some(alert) = Alert::write(&due, &status, services.public_url(), now_ms) {
-                self.queue.push(alert);
-            }
+        if !is_sender && self.problems.is_idle() && self.queue.is_empty() {
+            return;
         }
-        self.queue.send(&mailer, &operators, now_ms).await;
+        let now_ms = services.replica().clock_ms();
+        let status = collect_cluster_status(services, 0).await;
+        let causes = if is_sender { status.causes() } else { Vec::new() };
+        let delay_ms = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
+        for announcement in self.problems.update(&status, &causes, delay_ms, now_ms) {
+            self.queue.push(announcement, &operators);
+        }
+        self.queue.send(&mailer, &operators, &status, services.public_url(), now_ms).await;
     }
 
     /// A group that does not respond keeps its earlier list.

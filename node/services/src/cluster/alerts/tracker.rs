@@ -22,18 +22,26 @@ pub(super) struct ProblemTracker {
     ended_ms: BTreeMap<ProblemKey, u64>,
 }
 
-/// The announcements that are due.
-#[derive(Debug, Default)]
-pub(super) struct Announcements {
-    /// Each problem with the time at which it was first observed.
-    pub(super) begun: Vec<(HealthFinding, u64)>,
-    /// Each problem's description as it was announced, with the time at which it disappeared.
-    pub(super) ended: Vec<(String, u64)>,
+/// The beginning or the end of a problem.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Announcement {
+    Begun {
+        problem: ProblemKey,
+        /// The time at which the problem was first observed.
+        since_ms: u64,
+    },
+    Ended {
+        problem: ProblemKey,
+        /// The problem's description when it was announced.
+        words: String,
+        /// The time at which the problem disappeared.
+        ended_ms: u64,
+    },
 }
 
 /// Identifies a problem, regardless of the details that change while it lasts.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-struct ProblemKey {
+pub(super) struct ProblemKey {
     code: String,
     node: Option<String>,
     venue: Option<u32>,
@@ -67,8 +75,8 @@ impl ProblemTracker {
         causes: &[HealthFinding],
         delay_ms: u64,
         now_ms: u64,
-    ) -> Announcements {
-        let mut due = Announcements::default();
+    ) -> Vec<Announcement> {
+        let mut due = Vec::new();
         self.ended_ms.retain(|_key, ended_ms| now_ms.saturating_sub(*ended_ms) < FLAPPING_MS);
         for cause in causes.iter().filter(|cause| is_announced(cause)) {
             let key = ProblemKey::of(cause);
@@ -77,11 +85,11 @@ impl ProblemTracker {
             let delay_ms = if is_box_office { delay_ms.max(BOX_OFFICE_DELAY_MS) } else { delay_ms };
             let is_flapping = self.ended_ms.contains_key(&key);
             let new = OpenProblem { since_ms: now_ms, is_box_office, ..OpenProblem::default() };
-            let problem = self.open.entry(key).or_insert(new);
+            let problem = self.open.entry(key.clone()).or_insert(new);
             if problem.announced.is_none() && now_ms.saturating_sub(problem.since_ms) >= delay_ms {
                 problem.announced = Some(cause.words.clone());
                 problem.is_flapping = is_flapping;
-                due.begun.push((cause.clone(), problem.since_ms));
+                due.push(Announcement::Begun { problem: key, since_ms: problem.since_ms });
             }
         }
         self.open.retain(|key, problem| {
@@ -96,7 +104,7 @@ impl ProblemTracker {
                 return true;
             }
             if let Some(words) = problem.announced.take() {
-                due.ended.push((words, absent_since_ms));
+                due.push(Announcement::Ended { problem: key.clone(), words, ended_ms: absent_since_ms });
                 self.ended_ms.insert(key.clone(), now_ms);
             }
             false
@@ -111,7 +119,7 @@ pub(super) fn is_announced(finding: &HealthFinding) -> bool {
 }
 
 impl ProblemKey {
-    fn of(finding: &HealthFinding) -> Self {
+    pub(super) fn of(finding: &HealthFinding) -> Self {
         let (code, node) = match finding.code.as_str() {
             "node-replaced" | "solo-away" => ("node-down", finding.node.clone()),
             // Any node that happens to lead a group reports these.
@@ -149,10 +157,15 @@ mod tests {
         fn pass(&mut self, minutes: u64, status: &ClusterStatusBody) -> &mut Self {
             let causes = status.causes();
             for minute in self.minute..self.minute + minutes {
-                let due = self.tracker.update(status, &causes, 300_000, minute * 60_000);
-                self.announced
-                    .extend(due.begun.iter().map(|(cause, _since)| format!("{minute} {}", cause.code)));
-                self.announced.extend(due.ended.iter().map(|_end| format!("{minute} end")));
+                for due in self.tracker.update(status, &causes, 300_000, minute * 60_000) {
+                    let label = match due {
+                        Announcement::Begun { problem, .. } => {
+                            &causes.iter().find(|cause| ProblemKey::of(cause) == problem).unwrap().code
+                        }
+                        Announcement::Ended { .. } => "end",
+                    };
+                    self.announced.push(format!("{minute} {label}"));
+                }
             }
             self.minute += minutes;
             self
