@@ -143,7 +143,7 @@ pub(super) fn install_providers(
         if !missing.is_empty() {
             tracing::warn!(
                 missing,
-                "seller details or legal pages are missing, so buyers cannot see them; complete cluster.seller"
+                "seller details or legal pages are missing or have placeholders; complete cluster.seller and its pages"
             );
         }
     }

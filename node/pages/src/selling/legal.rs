@@ -2,6 +2,8 @@
 //!
 //! The operator supplies its own as Markdown files in `cluster.seller.pages`. They are read on every request.
 
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
 use askama::Template;
@@ -18,6 +20,14 @@ use crate::web::visit::{NavItem, PageContext, PageLayout};
 
 /// Maximum file size, about ten times that of a long document.
 const FILE_BYTES_MAX: u64 = 512 * 1_024;
+/// The templates that operators fill in. Their placeholders are in square brackets.
+const TEMPLATES: [&str; 3] = [
+    include_str!("../../../../config/pages/terms.md"),
+    include_str!("../../../../config/pages/privacy.md"),
+    include_str!("../../../../config/pages/imprint.md"),
+];
+/// The start of the paragraph that a template asks its reader to delete.
+const TEMPLATE_NOTICE: &str = "TEMPLATE: replace every";
 
 /// A legal page.
 #[derive(Clone, Copy)]
@@ -45,18 +55,41 @@ impl LegalDocument {
     }
 }
 
-/// Returns the names of the seller settings and files that are missing.
+/// Returns the names of the seller settings and files that are missing, and of the files that still have a part of
+/// their template to fill in.
 #[must_use]
 pub fn missing_settings(seller: &Seller) -> Vec<String> {
     let facts = [("name", &seller.name), ("address", &seller.address), ("email", &seller.email)];
     let facts = facts.into_iter().filter(|(_key, said)| said.is_empty());
     let facts = facts.map(|(key, _said)| format!("cluster.seller.{key}"));
-    let file = |subject: LegalDocument| match &seller.pages {
-        Some(folder) => Some(folder.join(subject.file_name(None)).display().to_string())
-            .filter(|path| !Path::new(path).exists()),
-        None => Some(subject.file_name(None)),
-    };
-    facts.chain(LegalDocument::ALL.into_iter().filter_map(file)).collect()
+    let mut missing: Vec<String> = facts.collect();
+    for document in LegalDocument::ALL {
+        let Some(folder) = &seller.pages else {
+            missing.push(document.file_name(None));
+            continue;
+        };
+        for language in std::iter::once(None).chain(Language::ALL.iter().copied().map(Some)) {
+            let path = folder.join(document.file_name(language));
+            if (language.is_none() && !path.exists()) || has_placeholder(&path) {
+                missing.push(path.display().to_string());
+            }
+        }
+    }
+    missing
+}
+
+/// Looks only for the templates' own placeholders, because a finished page may have other text in brackets.
+fn has_placeholder(path: &Path) -> bool {
+    let mut bytes = Vec::new();
+    if File::open(path).and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes)).is_err() {
+        return false;
+    }
+    let text = String::from_utf8_lossy(&bytes);
+    let bracketed = TEMPLATES.iter().flat_map(|template| template.split('[').skip(1));
+    let mut placeholders = bracketed
+        .filter_map(|rest| Some(rest.split_once(']')?.0))
+        .filter(|name| !name.contains(char::is_lowercase));
+    text.contains(TEMPLATE_NOTICE) || placeholders.any(|name| text.contains(&format!("[{name}]")))
 }
 
 #[derive(Template)]

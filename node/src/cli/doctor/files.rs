@@ -47,7 +47,8 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
     let may_be_live =
         settings.cluster.payments.gateway == GatewayKind::Stripe || target.extended.has_no_gateway;
     if may_be_live && !missing.is_empty() {
-        let detail = format!("seller details or legal pages are missing: {}", missing.join(", "));
+        let detail =
+            format!("seller details or legal pages are missing or have placeholders: {}", missing.join(", "));
         findings.push(Finding::warning(detail, "complete cluster.seller and write the pages"));
     }
     for signer in settings.tills.iter().filter_map(|till| till.signer.as_ref()) {

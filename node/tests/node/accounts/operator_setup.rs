@@ -1,5 +1,9 @@
 //! The operator's checklist and the sandbox notice.
 
+use std::fs;
+use std::sync::Arc;
+
+use marquee_config::Seller;
 use marquee_node::accounts::Role;
 
 use crate::cluster::administration::{PASSWORD, create_and_sign_in};
@@ -77,4 +81,37 @@ async fn checklist_and_notice_follow_the_state() {
         assert!(!body_text(&organizer.get(path).await).contains("Every sale is a test"), "{path}");
     }
     show.close().await;
+}
+
+#[tokio::test]
+async fn legal_pages_are_done_once_their_templates_are_filled_in() {
+    let node = TestNode::start().await;
+    let folder = tempfile::tempdir().unwrap();
+    let context = node.app.replica.context();
+    let mut settings = Arc::unwrap_or_clone(context.settings());
+    settings.cluster.seller = Seller {
+        name: "Globe".into(),
+        address: "Bankside".into(),
+        email: "globe@example.org".into(),
+        pages: Some(folder.path().to_owned()),
+    };
+    context.replace_settings(settings, Arc::unwrap_or_clone(context.extended_settings()));
+    let finished = "We sell in the [EU]. See [FAQ](/help).";
+    for name in ["terms.md", "privacy.md", "imprint.md"] {
+        fs::write(folder.path().join(name), finished).unwrap();
+    }
+    let mut operator = signed_in_browser(&node, STRANGER, &[Role::Operator]);
+    for (name, text) in [
+        ("terms.md", include_str!("../../../../config/pages/terms.md")),
+        ("privacy.md", "**TEMPLATE: replace every Globe, and delete this paragraph.**"),
+        ("imprint.de.md", "Telefon: [PHONE NUMBER]"),
+    ] {
+        fs::write(folder.path().join(name), text).unwrap();
+        let page = operator.get("/cluster/setup").await;
+        assert_step(&page, "legal", false);
+        assert!(body_text(&page).contains(name), "{name}");
+        fs::write(folder.path().join(name), finished).unwrap();
+    }
+    assert_step(&operator.get("/cluster/setup").await, "legal", true);
+    node.close().await;
 }
