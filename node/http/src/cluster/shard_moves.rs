@@ -44,12 +44,12 @@ pub(super) async fn move_shard(
 ) -> Result<axum::Json<ShardBody>, Problem> {
     let deadline =
         tokio::time::Instant::now() + app.settings.limits.request_timeout.saturating_sub(DEADLINE_MARGIN);
-    let operator = OperatorContext::authorize(&app, &caller)?;
+    let mut operator = OperatorContext::authorize(&app, &caller)?;
     let shard = name.parse::<u32>().ok().filter(|shard| *shard < SHARD_COUNT).ok_or_else(|| {
         Problem::new(kinds::NOT_FOUND)
             .detail(format!("Account shards are numbered from 0 to {}.", SHARD_COUNT - 1))
     })?;
-    let to = operator.resolve_group(&form.to)?;
+    let to = operator.resolve_group(&form.to).await?;
     let command = Command::BeginShardMove { shard, to };
     pin_manual_change(&app.replica, &command).await?;
     let begun = app.replica.submit_directory(None, command).await??;

@@ -1,14 +1,16 @@
 //! Moving venues between groups.
 
+use std::time::Duration;
+
 use axum::extract::State;
 use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::migration::progress::{MovePhase, MoveProgress};
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_cluster::self_repair::pin_manual_change;
 use marquee_ledger::VenueId;
-use marquee_replication::GroupId;
+use marquee_replication::{GroupId, NodeId};
 use marquee_services::cluster::{LEADER_TIMEOUT, waiting_cancellations};
-use marquee_state::directory::{Command, Placement};
+use marquee_state::directory::{Command, DirectoryView, Placement};
 use marquee_state::quoted::QuotedText;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -18,6 +20,9 @@ use super::{OperatorContext, PathName};
 use crate::extract::{Caller, IdempotencyKey, Json, Query};
 use crate::problem::Problem;
 use crate::{App, kinds, routes};
+
+/// How long a request waits for a new node's group. The node creates it within moments of its first start.
+const NEW_GROUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The destination of a move.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -76,9 +81,9 @@ pub(super) async fn move_venue(
     Query(query): Query<VenueMoveQuery>,
     Json(form): Json<VenueMoveForm>,
 ) -> Result<axum::Json<ChangePlanBody>, Problem> {
-    let office = OperatorContext::authorize(&app, &caller)?;
+    let mut office = OperatorContext::authorize(&app, &caller)?;
     let venue = resolve_venue_number(&app, &name)?;
-    let to = office.resolve_group(&form.to)?;
+    let to = office.resolve_group(&form.to).await?;
     let placement = office.view.placements().get(&venue).copied();
     if let Some(placement) = placement.filter(|placement| placement.group == to && !query.only_if_idle)
         && let Some(destination) = placement.moving_to
@@ -199,17 +204,41 @@ pub(super) fn resolve_venue_number(app: &App, called: &str) -> Result<u32, Probl
 
 impl OperatorContext<'_> {
     /// Resolves a group given as `g2`, or as the number or name of the node that founded it.
-    pub(super) fn resolve_group(&self, called: &str) -> Result<GroupId, Problem> {
-        if let Some(group) = called.strip_prefix('g').and_then(|number| number.parse().ok().map(GroupId))
-            && self.view.groups().contains_key(&group)
-        {
-            return Ok(group);
-        }
-        let node = self.resolve_node(called).map_err(|problem| {
-            problem.with_field_error("/to", format!("there is no node or group {called:?}"))
-        })?;
+    pub(super) async fn resolve_group(&mut self, called: &str) -> Result<GroupId, Problem> {
+        let number = called.strip_prefix('g').and_then(|number| number.parse().ok());
+        let is_known = |number: &u64| {
+            self.view.groups().contains_key(&GroupId(*number)) || lacks_group(&self.view, NodeId(*number))
+        };
+        let node = match number.filter(is_known) {
+            Some(number) => NodeId(number),
+            None => self.resolve_node(called).map_err(|problem| {
+                problem.with_field_error("/to", format!("there is no node or group {called:?}"))
+            })?,
+        };
+        self.await_group_of(node).await?;
         Ok(GroupId(node.0))
     }
+
+    /// Waits for the group of a node that has just joined, and updates the view.
+    pub(super) async fn await_group_of(&mut self, node: NodeId) -> Result<(), Problem> {
+        let views = &self.app.replica.context().views;
+        let mut changes = views.subscribe();
+        let created =
+            async { while lacks_group(&views.current(), node) && changes.changed().await.is_ok() {} };
+        _ = tokio::time::timeout(NEW_GROUP_TIMEOUT, created).await;
+        self.view = views.current();
+        if lacks_group(&self.view, node) {
+            return Err(Problem::new(kinds::UNKNOWN_GROUP).detail(format!(
+                "{node} has joined, but creates its group only when it first runs. Start it, and try again."
+            )));
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether a member has yet to create its group. A group is retired only after its founder's removal.
+fn lacks_group(view: &DirectoryView, node: NodeId) -> bool {
+    !view.groups().contains_key(&GroupId(node.0)) && view.members().any(|member| member.id == node)
 }
 
 #[cfg(test)]

@@ -22,8 +22,8 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 use crate::fixtures::sales_fixture;
-use crate::fixtures::test_cluster::with_timeout;
-use crate::fixtures::test_node::{TestResponse, build_request, send, try_send};
+use crate::fixtures::test_cluster::{TestCluster, prepare_data_dir, with_timeout};
+use crate::fixtures::test_node::{TestResponse, build_request, send, try_send, with_json_body};
 use crate::fixtures::three_nodes::{PerformanceOnSale, ThreeNodeCluster};
 
 /// Number of seats contested at the same time.
@@ -370,4 +370,26 @@ async fn hold_waits_for_an_event_that_reaches_the_new_home_after_its_venue() {
     trio.town.app(3).replica.catalog_cache().publish([Change::EventGone(event.id)]);
     trio.send(1, "POST", &path, &body).await.assert_problem(404, "unknown-performance");
     trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_move_waits_for_the_group_of_a_box_office_that_is_starting() {
+    let mut cluster = TestCluster::open(1, 1).await;
+    let venue = cluster.place_venue(1, GroupId(1)).await;
+    let (folder, mut settings) = prepare_data_dir(2, 1);
+    settings.node.group = marquee_config::FailoverMode::Solo;
+    cluster.request_join(&settings, &cluster.issue_join_token().await).await.unwrap();
+    cluster
+        .wait_until("the node has joined", 1, |app| app.replica.context().views.current().nodes().len() == 2)
+        .await;
+    assert!(!cluster.app(1).replica.context().views.current().groups().contains_key(&GroupId(2)));
+
+    let request = build_request("POST", &format!("/v1/cluster/venues/{venue}/move"))
+        .header("authorization", format!("Bearer {}", cluster.operator_token()));
+    let moving = send(cluster.address(1), with_json_body(request, r#"{"to": "node-2"}"#));
+    let (begun, ()) = tokio::join!(moving, cluster.start_admitted(2, (folder, settings)));
+    assert_eq!(begun.json()["decided"], true, "{begun:?}");
+    let has_moved = |app: &App| app.replica.context().views.current().group_of_venue(venue) == GroupId(2);
+    cluster.wait_until("the venue has moved", 1, has_moved).await;
+    cluster.stop_all().await;
 }
