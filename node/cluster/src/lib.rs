@@ -99,6 +99,7 @@ pub mod queue;
 mod read_witness;
 pub mod rebalancer;
 pub mod reenrollment;
+pub mod release_assets;
 pub mod replica;
 pub mod reports;
 pub mod rpc;

@@ -27,6 +27,7 @@ use super::adaptive_timeouts::RoundTripTracker;
 use super::identity::{ClusterMembership, MembershipFileError};
 use super::key_rotation::OfferedCertificates;
 use super::own_address::{follow_routes, initial_address};
+use super::release_assets::AssetBundle;
 use super::wan::DelayedTransport;
 #[doc(hidden)]
 pub use crate::compat::net::*;
@@ -80,6 +81,7 @@ pub struct ClusterNetwork {
     pub address: SocketAddr,
     current_address: watch::Sender<SocketAddr>,
     is_shutdown_announced: AtomicBool,
+    pub(crate) assets: parking_lot::Mutex<Option<AssetBundle>>,
     certificate_lifetime: watch::Sender<Duration>,
     pub(crate) https_certificates: OfferedCertificates,
     /// The source of the cluster settings for joining nodes. Unset if the node has no configuration file.
@@ -234,6 +236,7 @@ impl ClusterNetwork {
             pace,
             address,
             current_address: watch::Sender::new(address),
+            assets: parking_lot::Mutex::default(),
             is_shutdown_announced: AtomicBool::new(false),
             certificate_lifetime: watch::Sender::new(settings.cluster.trust.certificate_lifetime),
             https_certificates: OfferedCertificates::default(),

@@ -212,6 +212,9 @@ impl Node {
             tokens.lifetime(),
         );
         let pictures = ImageStore::open(&options, Arc::clone(&context), net.clone());
+        if let Some(net) = &net {
+            net.announce_assets(marquee_pages::web::asset_bundle());
+        }
         let stopping = CancellationToken::new();
         let limits = RateLimiter::new(&settings.limits, &settings.http.trusted_proxies)
             .with_cluster_secret(net.is_some().then_some(&*request_secret));

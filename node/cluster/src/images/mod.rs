@@ -26,6 +26,7 @@ use marquee_state::catalog::presentation::ImageHash;
 use marquee_state::directory::DirectoryView;
 use marquee_state::levels;
 
+pub(crate) use self::transfer::request_assets;
 use crate::context::NodeContext;
 use crate::net::ClusterNetwork;
 use crate::replica::Failure;

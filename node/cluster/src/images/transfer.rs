@@ -1,5 +1,5 @@
 //! Transfers master images between nodes: one request and one reply per stream of [`TrafficKind::Pictures`], which
-//! has lower priority than sales traffic.
+//! has lower priority than sales traffic. [Bundles of scripts](crate::release_assets) use the same streams and limits.
 //!
 //! A confined box office can only fetch files that the catalog references, and cannot push any. The other
 //! replicas of its group fetch its files instead.
@@ -30,12 +30,15 @@ const MAX_CONCURRENT_REQUESTS: usize = 8;
 enum ImageRequest {
     Keep(Bytes),
     Give(ImageHash),
+    /// Requests the node's own bundle of scripts, if it has this hash.
+    Assets(String),
 }
 
 #[derive(Serialize, Deserialize)]
 enum ImageReply {
     Kept,
     Master(Bytes),
+    Assets(Bytes),
     Declined,
 }
 
@@ -122,9 +125,20 @@ impl ImageStore {
             Some(ImageRequest::Give(hash)) if !is_confined || self.is_referenced(hash) => {
                 self.read(hash).await.map(ImageReply::Master)
             }
+            Some(ImageRequest::Assets(hash)) => {
+                self.net.as_ref().and_then(|net| net.own_assets(&hash)).map(ImageReply::Assets)
+            }
             Some(ImageRequest::Keep(_) | ImageRequest::Give(_)) | None => None,
         };
         rpc::encode_message(&reply.unwrap_or(ImageReply::Declined))
+    }
+}
+
+/// Returns a peer's encoded bundle of scripts, which the caller must verify.
+pub(crate) async fn request_assets(net: &ClusterNetwork, peer: NodeId, hash: &str) -> Option<Bytes> {
+    match request_from_peer(net, peer, &ImageRequest::Assets(hash.to_owned())).await? {
+        ImageReply::Assets(encoded) => Some(encoded),
+        ImageReply::Kept | ImageReply::Master(_) | ImageReply::Declined => None,
     }
 }
 

@@ -4,7 +4,7 @@
 //! headers from the allow-lists below, which gives two guarantees:
 //!
 //! - No relayed response has a script's media type, and a page may not run inline scripts. `'self'` therefore means
-//!   this node's assets, which it serves under any version's hash.
+//!   the assets of this node, or of another full node's release.
 //! - Markup can point those scripts and its own forms at any URL, so a page may send requests only to the paths of its
 //!   own object, and to paths that receive no cookie that is withheld from the box office.
 

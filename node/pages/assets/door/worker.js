@@ -43,7 +43,14 @@ async function keep() {
   if (!response.ok || named.size === 0) throw new Error("this is not the scanner page");
   const cache = await caches.open(CACHE);
   const kept = (await cache.keys()).map(({ url }) => new URL(url).pathname);
-  await cache.addAll([...named].filter((path) => !kept.includes(path)));
+  await Promise.all([...named].filter((path) => !kept.includes(path)).map((path) => keepAsset(cache, path)));
   await cache.put(PAGE, response);
   await Promise.all(kept.filter((path) => path !== PAGE && !named.has(path)).map((path) => cache.delete(path, ANY_VARIANT)));
+}
+
+/** @type {(cache: Cache, path: string) => Promise<void>} A node that lacks the page's release sends its own file, which must not be kept. */
+async function keepAsset(cache, path) {
+  const response = await fetch(path);
+  if (!response.ok || response.headers.get("cache-control") === "no-cache") throw new Error(`${path} is not available`);
+  await cache.put(path, response);
 }

@@ -6,31 +6,38 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Cursor, Write};
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
-use axum::extract::Path;
+use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use brotli::enc::BrotliEncoderParams;
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use marquee_http::Problem;
+use marquee_cluster::release_assets::AssetBundle;
 use marquee_http::extract::{ETag, IfNoneMatch};
 use marquee_http::kinds;
 use marquee_http::web::content_encoding::accepts_encoding;
+use marquee_http::{App, Problem};
 use marquee_texts::{Language, UsedMessageKeys, editor_translation_modules, page_translation_modules};
 use rust_embed::Embed;
 
-use super::brand_assets;
+use super::{brand_assets, other_releases};
 
 #[derive(Embed)]
 #[folder = "assets/"]
 struct EmbeddedFiles;
 
-struct Assets {
+/// This release's assets.
+struct OwnAssets {
     base: String,
-    hash: String,
+    bundle: AssetBundle,
+    assets: Arc<Assets>,
+}
+
+/// The assets of one release.
+pub(super) struct Assets {
     by_name: BTreeMap<String, Asset>,
 }
 
@@ -52,18 +59,24 @@ enum ContentEncoding {
     Identity,
 }
 
-static ASSETS: LazyLock<Assets> = LazyLock::new(Assets::load);
+static OWN: LazyLock<OwnAssets> = LazyLock::new(OwnAssets::load);
+
+/// Returns this release's assets, as a node offers them to its peers.
+#[must_use]
+pub fn asset_bundle() -> AssetBundle {
+    OWN.bundle.clone()
+}
 
 /// Returns the URL prefix of all assets, without a trailing slash.
 pub(crate) fn url_prefix() -> &'static str {
-    &ASSETS.base
+    &OWN.base
 }
 
 /// Returns a module and its transitive static imports, so that a page can preload them all in one round trip.
 /// Dynamic `import()` calls are not followed.
 pub(crate) fn modules_to_preload(entry: &str) -> Vec<&'static str> {
-    let Some(asset) = ASSETS.by_name.get(entry) else { return Vec::new() };
-    asset.preloads.get_or_init(|| transitive_imports(&ASSETS.by_name, entry)).clone()
+    let Some(asset) = OWN.assets.by_name.get(entry) else { return Vec::new() };
+    asset.preloads.get_or_init(|| transitive_imports(&OWN.assets.by_name, entry)).clone()
 }
 
 fn transitive_imports<'a>(by_name: &'a BTreeMap<String, Asset>, entry: &str) -> Vec<&'a str> {
@@ -158,15 +171,13 @@ pub(crate) fn names_with_suffix(ending: &str) -> Vec<String> {
     names
 }
 
-/// Serves an asset.
+/// Serves an asset of the release that `hash` names.
 pub(crate) async fn serve_asset(
+    State(app): State<App>,
     Path((hash, name)): Path<(String, String)>,
     asked: HeaderMap,
     has: IfNoneMatch,
 ) -> Result<Response, Problem> {
-    // A page loaded from another Marquee version requests an outdated hash. Serve the current asset, but do
-    // not let it be cached under that URL.
-    let kept = if hash == ASSETS.hash { "public, max-age=31536000, immutable" } else { "no-cache" };
     // The page for rate-limited browsers links the sheet that other pages inline.
     if name == "site.css" {
         let headers = [
@@ -175,22 +186,35 @@ pub(crate) async fn serve_asset(
         ];
         return Ok((headers, super::style_sheets::shared_style_sheet()).into_response());
     }
+    let is_own = hash == OWN.bundle.hash();
     if let Some(generated) = brand_assets::generate(&name) {
-        return Ok(([(header::CACHE_CONTROL, kept)], generated).into_response());
+        return Ok(([(header::CACHE_CONTROL, cache_control(is_own))], generated).into_response());
     }
-    let asset = ASSETS.by_name.get(&name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
+    let requested =
+        if is_own { Some(Arc::clone(&OWN.assets)) } else { other_releases::find(&app, &hash).await };
+    let kept = cache_control(requested.is_some());
+    let assets = requested.unwrap_or_else(|| Arc::clone(&OWN.assets));
+    let asset = assets.by_name.get(&name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let coding = ContentEncoding::negotiate(&asked);
     let body = match asset.cached_body(coding) {
         Some(body) => body,
-        // Compress on a blocking thread, so that other requests on this thread are not delayed.
-        None => tokio::task::spawn_blocking(move || asset.compressed(coding))
-            .await
-            .map_err(|error| Problem::internal(&error))?,
+        None => {
+            // Compress on a blocking thread, so that other requests on this thread are not delayed.
+            let assets = Arc::clone(&assets);
+            tokio::task::spawn_blocking(move || assets.by_name[&name].compressed(coding))
+                .await
+                .map_err(|error| Problem::internal(&error))?
+        }
     };
     let mut response = has.respond(&ETag::from_parts(&[&asset.bytes]), || asset.to_response(coding, body));
     response.headers_mut().insert(header::VARY, HeaderValue::from_static("accept-encoding"));
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static(kept));
     Ok(response)
+}
+
+/// If a release's asset is not available, this release's takes its place, but must not be cached under that URL.
+const fn cache_control(matches_hash: bool) -> &'static str {
+    if matches_hash { "public, max-age=31536000, immutable" } else { "no-cache" }
 }
 
 /// Serves the failover service worker. Its content security policy allows every origin, because the cluster's
@@ -206,7 +230,7 @@ pub(crate) fn serve_worker_script(
     policy: &'static str,
     has: &IfNoneMatch,
 ) -> Result<Response, Problem> {
-    let worker = ASSETS.by_name.get(name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
+    let worker = OWN.assets.by_name.get(name).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let body = worker.bytes.clone();
     let mut response = has
         .respond(&ETag::from_parts(&[&worker.bytes]), || worker.to_response(ContentEncoding::Identity, body));
@@ -310,6 +334,16 @@ fn brotli(bytes: &[u8]) -> Bytes {
 }
 
 impl Assets {
+    pub(super) fn from_files(files: BTreeMap<String, Bytes>) -> Self {
+        let assets = files.into_iter().map(|(name, bytes)| {
+            let asset = Asset::new(&name, bytes);
+            (name, asset)
+        });
+        Self { by_name: assets.collect() }
+    }
+}
+
+impl OwnAssets {
     fn load() -> Self {
         let mut by_name = BTreeMap::new();
         for name in EmbeddedFiles::iter().filter(|name| !name.ends_with(".css")) {
@@ -321,12 +355,9 @@ impl Assets {
             let asset = Asset::new(&name, module.into());
             by_name.insert(name, asset);
         }
-        let mut hasher = blake3::Hasher::new();
-        for (name, asset) in &by_name {
-            hasher.update(name.as_bytes()).update(&asset.bytes);
-        }
-        let hash = hasher.finalize().to_hex()[..16].to_owned();
-        Self { base: format!("/assets/{hash}"), hash, by_name }
+        let files = by_name.iter().map(|(name, asset)| (name.clone(), asset.bytes.clone())).collect();
+        let bundle = AssetBundle::new(&files);
+        Self { base: format!("/assets/{}", bundle.hash()), bundle, assets: Arc::new(Assets { by_name }) }
     }
 }
 
@@ -344,7 +375,7 @@ mod tests {
 
     #[test]
     fn every_imported_module_exists() {
-        let scripts = ASSETS.by_name.iter().filter(|(name, _asset)| name.ends_with(".js"));
+        let scripts = OWN.assets.by_name.iter().filter(|(name, _asset)| name.ends_with(".js"));
         for (name, asset) in scripts {
             let text = asset.text();
             let lines = text.lines().filter(|line| line.starts_with("import ")).count();
@@ -352,9 +383,18 @@ mod tests {
             assert_eq!(at_once.len(), lines, "{name}");
             let later = text.split("import(\"").skip(1).filter_map(|rest| rest.split('"').next());
             for wanted in at_once.into_iter().chain(later.map(|from| resolve_import(name, from))) {
-                assert!(ASSETS.by_name.contains_key(&wanted), "{name} imports {wanted}");
+                assert!(OWN.assets.by_name.contains_key(&wanted), "{name} imports {wanted}");
             }
         }
+    }
+
+    #[test]
+    fn earlier_releases_accept_the_bundle() {
+        let bytes: usize =
+            OWN.assets.by_name.iter().map(|(name, asset)| name.len() + asset.bytes.len()).sum();
+        assert!(bytes < marquee_cluster::release_assets::BUNDLE_BYTES_MAX / 2, "{bytes}");
+        let sample = AssetBundle::new(&BTreeMap::from([("a.js".to_owned(), Bytes::from("b"))]));
+        assert_eq!(sample.hash(), &blake3::hash(b"\x01\x81\xa4a.js\xc4\x01b").to_hex()[..16]);
     }
 
     #[test]
@@ -362,11 +402,11 @@ mod tests {
         let named = modules_to_preload("editor/page.js");
         assert!(named.contains(&"editor/tools.js"), "{named:?}");
         for name in ["editor/tool-draw.js", "editor/panel.js", "editor/storing.js"] {
-            assert!(!named.contains(&name) && ASSETS.by_name.contains_key(name), "{name} in {named:?}");
+            assert!(!named.contains(&name) && OWN.assets.by_name.contains_key(name), "{name} in {named:?}");
         }
         // Lazily loaded modules must load their own translations.
         let kills = modules_to_preload("editor/kills-page.js");
-        for (name, asset) in ASSETS.by_name.iter().filter(|(name, _asset)| name.starts_with(EDITOR_DIR)) {
+        for (name, asset) in OWN.assets.by_name.iter().filter(|(name, _asset)| name.starts_with(EDITOR_DIR)) {
             let is_first = named.contains(&name.as_str()) || kills.contains(&name.as_str());
             let says = asset.text().contains("from \"../texts.js\"");
             assert!(
@@ -374,9 +414,9 @@ mod tests {
                 "{name} uses translations that may not be loaded"
             );
         }
-        let said = ASSETS.by_name["texts/hall-en.js"].text();
+        let said = OWN.assets.by_name["texts/hall-en.js"].text();
         assert!(said.contains("editor-state-saved") && !said.contains("editor-fault"), "{said}");
-        assert!(ASSETS.by_name["texts/tools-en.js"].text().contains("editor-fault-twice"));
+        assert!(OWN.assets.by_name["texts/tools-en.js"].text().contains("editor-fault-twice"));
     }
 
     #[test]
@@ -411,7 +451,7 @@ mod tests {
     #[test]
     fn compressed_assets_round_trip() {
         use std::io::Read;
-        let asset = &ASSETS.by_name["api.js"];
+        let asset = &OWN.assets.by_name["api.js"];
         let mut text = Vec::new();
         flate2::read::GzDecoder::new(&gzip(&asset.bytes)[..]).read_to_end(&mut text).unwrap();
         assert_eq!(text, asset.bytes);

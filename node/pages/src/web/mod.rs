@@ -7,8 +7,11 @@ pub(crate) mod error_pages;
 pub(crate) mod formatting;
 pub(crate) mod languages;
 mod layout_parts;
+mod other_releases;
 pub(crate) mod style_guide;
 pub mod style_sheets;
 #[cfg(test)]
 pub(crate) mod translation_tests;
 pub(crate) mod visit;
+
+pub use assets::asset_bundle;

@@ -14,6 +14,7 @@ mod multi_node;
 mod operator_alerts;
 mod peer_names;
 mod rebalance;
+mod release_assets;
 mod self_repair;
 mod shard_moves;
 pub(crate) mod slow_commits;
