@@ -105,7 +105,7 @@ impl<'n> Importer<'n> {
     /// Compares the import with the catalog, and returns the plan with the outcome of executing it.
     ///
     /// # Errors
-    /// Fails if the node's data cannot be read, or if drafts were requested for a published event.
+    /// Fails if the node's data cannot be read, the plan exceeds a quota, or drafts were requested for a published event.
     pub fn plan<'c>(
         &self,
         checked: &'c CheckedImport,
@@ -119,9 +119,8 @@ impl<'n> Importer<'n> {
         if options.draft {
             plan = plan.into_drafts(context.replica).map_err(ImportFailure::Published)?;
         }
-        check_restrictions(self.writer, &plan, options.draft).map_err(|error| {
-            ImportFailure::Write(ImportError { what: "the file".to_owned(), error: Box::new(error) })
-        })?;
+        check_restrictions(self.writer, &plan, options.draft).map_err(ImportError::for_file)?;
+        plan.check_quotas(self.writer).map_err(ImportError::for_file)?;
         let outcome = ImportOutcome {
             report: plan.preview(),
             changes: plan.changes(),

@@ -1,5 +1,6 @@
 //! Plans an import by comparing it with the catalog, and applies the plan.
 
+mod actions;
 mod changes;
 mod fields;
 mod performances;
@@ -140,6 +141,13 @@ pub struct ImportError {
     /// The cause.
     #[source]
     pub error: Box<WriteError>,
+}
+
+impl ImportError {
+    /// Describes a rejection of the whole file, before its first write.
+    pub(super) fn for_file(error: WriteError) -> Self {
+        Self { what: "the file".to_owned(), error: Box::new(error) }
+    }
 }
 
 impl<'c> Plan<'c> {
@@ -312,8 +320,8 @@ impl<'c> Plan<'c> {
     /// after every step.
     ///
     /// # Errors
-    /// Stops at the first object that cannot be written. Earlier writes are kept, and the next import
-    /// recognizes them.
+    /// Writes nothing if the plan exceeds a quota. Otherwise stops at the first object that cannot be written.
+    /// Earlier writes are kept, and the next import recognizes them.
     #[compile_once]
     pub async fn execute(
         &self,
@@ -321,6 +329,7 @@ impl<'c> Plan<'c> {
         progress: &(dyn Fn(Progress) + Send + Sync),
     ) -> Result<Report, ImportError> {
         self.check_offers()?;
+        let writer = &self.check_quotas(writer).map_err(ImportError::for_file)?;
         let total = self.steps().count();
         let done = std::sync::atomic::AtomicUsize::new(0);
         let tell = |count: usize| {
@@ -361,23 +370,9 @@ impl<'c> Plan<'c> {
     }
 
     async fn write_venue(&self, writer: &CatalogWriter, nth: usize) -> Result<VenueId, ImportError> {
-        let venue = &self.checked.venues[nth];
-        let facts = venue.facts.clone();
-        let what = WriteTarget("venue", &venue.key);
-        match self.venues[nth] {
-            CatalogComparison::Missing => {
-                let action = Action::CreateVenue { number: None, key: Some(venue.key.clone()), facts };
-                let made = what.create(writer, action).await?;
-                made.venue().ok_or_else(|| what.unexpected_result_error(made))
-            }
-            CatalogComparison::Differs(id) if self.update => {
-                let stored = writer.replica().catalog_cache().read().venue(id).cloned();
-                let facts = stored.map_or(facts, |stored| venue.patch(&stored));
-                what.update(writer, Action::UpdateVenue { venue: id, version: None, facts }).await?;
-                Ok(id)
-            }
-            CatalogComparison::Same(id) | CatalogComparison::Differs(id) => Ok(id),
-        }
+        let what = WriteTarget("venue", &self.checked.venues[nth].key);
+        let actions = Vec::from_iter(self.venue_action(writer.replica(), nth));
+        what.write(writer, self.venues[nth].id(), actions, CreatedEntity::venue).await
     }
 
     async fn write_hall(
@@ -387,32 +382,10 @@ impl<'c> Plan<'c> {
         venues: &[VenueId],
     ) -> Result<HallId, ImportError> {
         let hall = &self.checked.halls[nth];
-        let seat_map = || Box::new((*hall.map).clone());
         let what = WriteTarget("hall", &hall.key);
-        match self.halls[nth] {
-            CatalogComparison::Missing => {
-                let (key, name) = (Some(hall.key.clone()), hall.name.clone());
-                let venue = venues[hall.venue];
-                let action = Action::CreateHall { venue, key, name, seat_map: seat_map() };
-                let made = what.create(writer, action).await?;
-                made.hall().ok_or_else(|| what.unexpected_result_error(made))
-            }
-            CatalogComparison::Differs(id) if self.update => {
-                let known = writer.replica().catalog_cache().read().hall(id).cloned();
-                if known.is_none_or(|known| known.name != hall.name) {
-                    let name = hall.name.clone();
-                    what.update(writer, Action::RenameHall { hall: id, version: None, name }).await?;
-                }
-                if !has_same_seat_map(writer.replica(), id, &hall.map)
-                    .map_err(|failure| what.import_error(failure.into()))?
-                {
-                    let seat_map = seat_map();
-                    what.update(writer, Action::PutSeatMap { hall: id, version: None, seat_map }).await?;
-                }
-                Ok(id)
-            }
-            CatalogComparison::Same(id) | CatalogComparison::Differs(id) => Ok(id),
-        }
+        let actions = self.hall_actions(writer.replica(), nth, venues[hall.venue]);
+        let actions = actions.map_err(|failure| what.import_error(failure.into()))?;
+        what.write(writer, self.halls[nth].id(), actions, CreatedEntity::hall).await
     }
 
     async fn write_events(
@@ -420,32 +393,17 @@ impl<'c> Plan<'c> {
         writer: &CatalogWriter,
         tell: &(dyn Fn(usize) + Send + Sync),
     ) -> Result<Vec<EventId>, ImportError> {
-        let mut ids: Vec<Option<EventId>> = Vec::with_capacity(self.events.len());
-        let mut missing = Vec::new();
-        for (nth, (event, standing)) in self.checked.events.iter().zip(&self.events).enumerate() {
-            ids.push(match *standing {
-                CatalogComparison::Missing => {
-                    missing.push(nth);
-                    None
-                }
-                CatalogComparison::Differs(id) if self.update => {
-                    let known = writer.replica().catalog_cache().read().event_or_draft(id).cloned();
-                    let facts = known.map_or_else(|| event.facts.clone(), |known| event.patch(&known));
-                    let action = Action::UpdateEvent { event: id, version: None, facts };
-                    WriteTarget("event", &event.key).update(writer, action).await?;
-                    Some(id)
-                }
-                CatalogComparison::Same(id) | CatalogComparison::Differs(id) => Some(id),
-            });
+        for (nth, event) in self.checked.events.iter().enumerate() {
+            if let Some(action) = self.event_update(writer.replica(), nth) {
+                WriteTarget("event", &event.key).update(writer, action).await?;
+            }
         }
+        let mut ids: Vec<Option<EventId>> = self.events.iter().map(|standing| standing.id()).collect();
+        let missing = self.missing_events();
         tell(self.events.len() - missing.len());
         for batch in missing.chunks(EVENT_BATCH_MAX) {
-            let event = |nth: &usize| {
-                let event = &self.checked.events[*nth];
-                (Some(event.key.clone()), event.facts.clone())
-            };
             let what = WriteTarget("event", &self.checked.events[batch[0]].key);
-            let action = Action::create_events(batch.iter().map(event).collect(), self.as_drafts);
+            let action = self.event_creation(batch);
             let Outcome::Created(made) =
                 writer.write(None, action).await.map_err(|error| what.import_error(error))?
             else {
@@ -471,22 +429,8 @@ impl<'c> Plan<'c> {
     ) -> Result<(), ImportError> {
         let planned = &self.performances[nth];
         let checked = &self.checked.performances[nth];
-        let Some(offer) = self.offer_to_write(planned)?.cloned() else { return Ok(()) };
-        let action = match planned.standing.id() {
-            Some(performance) => {
-                // The offer repeats the stored values, and must not undo a concurrent edit. However, this import's own
-                // update of the venue or event may have raised the version.
-                let venue = self.venues[self.checked.halls[checked.hall].venue];
-                let parents = [self.action_for(venue), self.action_for(self.events[checked.event])];
-                let version =
-                    planned.stored_version.filter(|_version| !parents.contains(&PlannedAction::Update));
-                Action::UpdatePerformance { performance, version, offer }
-            }
-            None => {
-                let (key, event, hall) =
-                    (Some(planned.key.clone()), events[checked.event], halls[checked.hall]);
-                Action::CreatePerformance { key, event, event_owner: None, hall, offer }
-            }
+        let Some(action) = self.performance_action(nth, halls[checked.hall], events[checked.event])? else {
+            return Ok(());
         };
         let result = match &planned.extension {
             Some(extension) => writer.write_with_terms(None, action, RecordExtension::clone(extension)).await,
@@ -559,23 +503,31 @@ fn to_comparison<Id>(found: Option<(Id, bool)>) -> CatalogComparison<Id> {
     }
 }
 
-fn has_same_seat_map(
-    replica: &Replica,
-    id: HallId,
-    map: &marquee_state::catalog::SeatMap,
-) -> Result<bool, Failure> {
-    let latest = replica.catalog_cache().read().hall(id).map(|hall| hall.latest_map_version());
-    let known = replica.seat_map(id, latest.unwrap_or_default())?;
-    let mut map = map.clone();
-    marquee_services::catalog::downgrade_seat_map(replica, id.partition(), &mut map);
-    Ok(known == Some(map))
-}
-
 /// Kind and key of the object being written, for error messages.
 #[derive(Clone, Copy)]
 struct WriteTarget<'k>(&'static str, &'k str);
 
 impl WriteTarget<'_> {
+    /// Applies an object's actions, and returns its id. Without a `stored` id, the first action creates it.
+    async fn write<Id: Copy>(
+        self,
+        writer: &CatalogWriter,
+        stored: Option<Id>,
+        actions: Vec<Action>,
+        id_of: fn(CreatedEntity) -> Option<Id>,
+    ) -> Result<Id, ImportError> {
+        let mut id = stored;
+        for action in actions {
+            if id.is_some() {
+                self.update(writer, action).await?;
+            } else {
+                let made = self.create(writer, action).await?;
+                id = Some(id_of(made).ok_or_else(|| self.unexpected_result_error(made))?);
+            }
+        }
+        id.ok_or_else(|| self.missing_id_error())
+    }
+
     /// Creates the object. If a concurrent import has already created one with the same key, returns that
     /// one.
     async fn create(self, writer: &CatalogWriter, action: Action) -> Result<CreatedEntity, ImportError> {

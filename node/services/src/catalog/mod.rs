@@ -13,6 +13,7 @@ pub mod publishing;
 pub mod quotas;
 mod restrictions;
 pub mod reviews;
+pub mod scheduling;
 pub mod standing;
 mod step_keys;
 pub mod strict_times;
@@ -65,6 +66,8 @@ pub struct CatalogWriter {
     by: Actor,
     /// The member's authorization, whose venue limit applies to every write.
     grant: Option<Grant>,
+    /// Whether [`Self::check_total_quotas`] has already counted this writer's actions.
+    is_within_quotas: bool,
 }
 
 /// Data that is stored with an action's result, and that the released action has no field for.
@@ -102,7 +105,7 @@ impl CatalogWriter {
     /// Creates a writer for `account`. An operator may also change what others own.
     #[must_use]
     pub const fn new(replica: Replica, account: AccountId, operator: bool) -> Self {
-        Self { replica, by: Actor { account, operator }, grant: None }
+        Self { replica, by: Actor { account, operator }, grant: None, is_within_quotas: false }
     }
 
     /// Creates a writer for an authorized caller. A member writes for the organization, and an operator in their
@@ -111,7 +114,12 @@ impl CatalogWriter {
     pub fn for_grant(replica: &Replica, grant: &Grant) -> Self {
         let operator = grant.is_operator();
         let account = if operator { grant.account } else { grant.organization.owner() };
-        Self { replica: replica.clone(), by: Actor { account, operator }, grant: Some(grant.clone()) }
+        Self {
+            replica: replica.clone(),
+            by: Actor { account, operator },
+            grant: Some(grant.clone()),
+            is_within_quotas: false,
+        }
     }
 
     /// Returns the owner on whose behalf this writes. For a member, that is the organization, not the person.
@@ -137,6 +145,14 @@ impl CatalogWriter {
         self.execute(key, action, extension.map(ActionExtension::Terms)).await
     }
 
+    /// Checks the caller's permission and the input, and returns the command's actor.
+    fn check_action(&self, action: &mut Action) -> Result<Actor, WriteError> {
+        let by = self.authorize(action)?;
+        self.check_restrictions(action)?;
+        self.validate(action)?;
+        Ok(by)
+    }
+
     fn validate(&self, action: &mut Action) -> Result<(), WriteError> {
         let mut faults = FieldFaults::default();
         self.preserve_publication(action, &mut faults);
@@ -155,11 +171,11 @@ impl CatalogWriter {
         mut action: Action,
         extension: Option<ActionExtension>,
     ) -> Result<Outcome, WriteError> {
-        let by = self.authorize(&action)?;
-        self.check_restrictions(&action)?;
-        self.validate(&mut action)?;
-        self.check_quotas(quotas::added_by(&action))?;
-        self.check_size(&action)?;
+        let by = self.check_action(&mut action)?;
+        if !self.is_within_quotas {
+            self.check_quotas(quotas::added_by(&action))?;
+            self.check_size(&action)?;
+        }
         self.withhold_reason(&mut action);
         self.omit_empty_formats(&mut action);
         self.omit_empty_rules(&mut action);

@@ -12,6 +12,7 @@ use marquee_state::catalog::entity::TermsOfSale;
 use marquee_state::catalog::images::ImageEdit;
 use marquee_state::catalog::publication::PublicationAction;
 
+use super::terms::RecordExtension;
 use super::{CatalogWriter, WriteError};
 
 /// The quotas that also apply before approval.
@@ -52,6 +53,35 @@ impl fmt::Display for QuotaExceeded {
 }
 
 impl CatalogWriter {
+    /// Checks that many actions fit the quotas together, each with the terms that are stored beside it.
+    ///
+    /// Returns a writer for these actions only. It does not check the quotas again, because sizes are estimates and
+    /// could stop it halfway.
+    ///
+    /// # Errors
+    /// If they exceed a quota.
+    pub fn check_total_quotas<'e>(
+        &self,
+        actions: impl Iterator<Item = (Action, Option<&'e RecordExtension>)>,
+    ) -> Result<Self, WriteError> {
+        let mut total = CatalogUsage::default();
+        let mut total_bytes = 0;
+        for (action, extension) in actions {
+            let CatalogUsage { venues, halls, seats, events, performances, image_bytes } = added_by(&action);
+            total.venues += venues;
+            total.halls += halls;
+            total.seats += seats;
+            total.events += events;
+            total.performances += performances;
+            total.image_bytes += image_bytes;
+            total_bytes += bytes_added_by(&self.replica.catalog_cache().read(), &action);
+            total_bytes += extension.filter(|_extension| performances > 0).map_or(0, stored_size);
+        }
+        self.check_quotas(total)?;
+        self.check_added_bytes(total_bytes)?;
+        Ok(Self { is_within_quotas: true, ..self.clone() })
+    }
+
     /// Checks that the account may store this many more objects. Operators are exempt.
     pub(super) fn check_quotas(&self, added: CatalogUsage) -> Result<(), WriteError> {
         if self.by.operator {

@@ -456,7 +456,8 @@ impl CatalogIndex {
         from_ms: u64,
         until_ms: u64,
     ) -> Option<&Arc<Performance>> {
-        self.venue_schedule(hall.venue, from_ms.saturating_sub(DAY_MS)..until_ms).find(|shown| {
+        let recent = self.venue_schedule(hall.venue, from_ms.saturating_sub(DAY_MS)..until_ms);
+        recent.chain(self.still_running(hall.venue, from_ms)).find(|shown| {
             shown.hall == hall.id
                 && Some(shown.id) != but
                 && shown.status == PerformanceStatus::Scheduled

@@ -1,8 +1,10 @@
-//! Uploads that are within the size limit, but would take much more memory if they were read completely.
+//! Uploads that are within the size limit, but exceed a quota, or would take much more memory if they were read
+//! completely.
 
 use std::io::Write;
 
 use http_body_util::Full;
+use marquee_config::CatalogQuotas;
 use marquee_ledger::OrganizationId;
 use marquee_node::accounts::Role;
 use serde_json::{Value, json};
@@ -100,6 +102,35 @@ async fn imports_stop_at_the_first_exceeded_limit() {
     ] {
         let response = upload(&show, "POST", &path, file).await;
         assert_eq!(response.json()["changes"][0]["action"], "create", "{response:?}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_program_that_exceeds_a_quota_imports_nothing() {
+    let show = SalesFixture::open().await;
+    let replica = &show.house.app.replica;
+    let usage = || replica.catalog_cache().read().usage(ORGANIZER);
+    let before = usage();
+    let quotas = CatalogQuotas { performances: before.performances + 2, ..CatalogQuotas::default() };
+    replica.context().set_catalog_quotas(quotas);
+    let hall = import_defaults(&show).await.hall.unwrap();
+    let import = async |count: u32, query: &str| {
+        let schedule =
+            json!({"startDate": "2190-01-01T19:30", "repeatFrequency": "P1D", "repeatCount": count});
+        let offer = json!({"category": "best", "price": 5, "priceCurrency": "USD"});
+        let file = json!({"@type": "Event", "name": "Gala", "eventSchedule": schedule, "offers": [offer]});
+        upload(&show, "POST", &format!("/v1/imports?format=jsonld&hall={hall}{query}"), file.to_string())
+            .await
+    };
+    for query in ["&dry_run=true", ""] {
+        assert_eq!(import(3, query).await.assert_problem(409, "quota-exceeded")["quota"], "performances");
+        assert_eq!(usage(), before);
+    }
+    // The repetition adds nothing, so it fits a full quota.
+    for _repetition in 0..2 {
+        assert_eq!(import(2, "").await.status, 200);
+        assert_eq!((usage().events, usage().performances), (before.events + 1, before.performances + 2));
     }
     show.close().await;
 }

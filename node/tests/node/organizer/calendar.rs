@@ -310,7 +310,7 @@ async fn a_change_of_hall_waits_for_holds_and_for_confirmation_of_its_losses() {
 }
 
 #[tokio::test]
-async fn a_clash_that_arises_after_the_check_rolls_back_the_other_additions() {
+async fn a_change_after_the_proposal_leaves_none_of_the_additions() {
     let cinema = Cinema::open(Settings::default()).await;
     let planner = Planner::open(cinema.context(), OrganizationId::from_owner(ORGANIZER), Some(cinema.venue))
         .unwrap()
@@ -321,6 +321,19 @@ async fn a_clash_that_arises_after_the_check_rolls_back_the_other_additions() {
     expect_redirect(&cinema.add("times[]=16:30").await);
     assert_eq!(planner.create(None, &proposals).await.unwrap_err().code(), "hall-taken");
     assert_eq!(cinema.utc_starts(), ["03-01T00:30"]);
+
+    // Only the write notices a deleted hall, so the other addition is rolled back.
+    let slots = [0, 1].map(|hall| Slot::new(cinema.halls[hall], SATURDAY.parse().unwrap(), 12 * 60));
+    let proposals =
+        planner.propose(cinema.show.event, &slots, &BTreeSet::new(), ListChoice::Automatic).unwrap();
+    let writer = CatalogWriter::new(cinema.show.house.app.replica.clone(), ORGANIZER, false);
+    let performance = cinema.show.other_performance;
+    writer.write(None, Action::DeletePerformance { performance, version: None }).await.unwrap();
+    writer.write(None, Action::DeleteHall { hall: cinema.halls[1], version: None }).await.unwrap();
+    let count = || writer.replica().catalog_cache().read().performances_of(cinema.show.event).count();
+    let before = count();
+    assert_eq!(planner.create(None, &proposals).await.unwrap_err().code(), "unknown-hall");
+    assert_eq!(count(), before);
     drop(planner);
     cinema.show.close().await;
 }

@@ -1,9 +1,13 @@
 //! Creating single performances and series.
 
+use marquee_config::CatalogQuotas;
+use marquee_node::catalog::Action;
+use marquee_node::catalog::service::CatalogWriter;
 use serde_json::json;
 
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser, override_fields};
-use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
+use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{assert_page, body_text, field_value};
 
 /// Returns the fields of a performance form for the fixture's hall, with the given start time.
@@ -230,5 +234,93 @@ async fn series_is_previewed_and_created_once() {
     assert_eq!(first["local_starts_at"], "2099-03-01T02:30:00");
     assert_eq!(first["doors_at"], "2099-03-01T09:45:00Z");
     assert_eq!(first["on_sale_until"], "2099-03-01T10:00:00Z");
+    show.close().await;
+}
+
+/// Submits the series form for slots on March 1 and 2, 2099. `extra` replaces or adds fields.
+async fn submit_series(show: &SalesFixture, extra: &[(&str, &str)]) -> TestResponse {
+    let mut browser = organizer_browser(&show.house);
+    let path = format!("/organizer/events/{}/series", show.event);
+    let hall =
+        show.house.app.replica.catalog_cache().read().performance(show.performance).unwrap().hall.to_string();
+    let form = browser.get(&format!("{path}?hall={hall}")).await;
+    let grid = field_value(&form, "grid");
+    let mut fields = performance_fields("");
+    fields.extend([
+        ("hall", hall.as_str()),
+        ("grid", &grid),
+        ("from", "2099-03-01"),
+        ("until", "2099-03-02"),
+    ]);
+    browser.submit(&form, &path, &override_fields(&fields, extra)).await
+}
+
+fn count_series_performances(show: &SalesFixture) -> usize {
+    let year_2099_ms = 4_070_908_800_000;
+    show.house.app.replica.catalog_cache().read().event_schedule(show.event, year_2099_ms..u64::MAX).count()
+}
+
+#[tokio::test]
+async fn overlapping_series_creates_nothing_until_it_shares_the_hall_and_then_only_once() {
+    let show = SalesFixture::open().await;
+    let times = ("times", "10:00, 10:30, 11:00");
+    let rejected = submit_series(&show, &[times]).await;
+    assert_eq!(rejected.status, 422);
+    assert!(body_text(&rejected).contains("4 performances would overlap"), "{}", body_text(&rejected));
+    assert!(body_text(&rejected).contains("series-share") && !body_text(&rejected).contains("series-create"));
+
+    let shared = ("shares_hall", "yes");
+    let create = field_value(&submit_series(&show, &[times, shared]).await, "create");
+    assert_eq!(count_series_performances(&show), 0);
+    // Each form has its own idempotency key.
+    let confirmed = [times, shared, ("create", &create)];
+    let (first, second) = tokio::join!(submit_series(&show, &confirmed), submit_series(&show, &confirmed));
+    assert_eq!(expect_redirect(&first), expect_redirect(&second));
+    assert_eq!(count_series_performances(&show), 6);
+    assert!(!body_text(&submit_series(&show, &[times, shared]).await).contains("series-create"));
+
+    let longer = ("until", "2099-03-03");
+    let preview = submit_series(&show, &[times, shared, longer]).await;
+    assert_eq!(element_text(&preview, "preview-count"), "3 performances will be created");
+    assert!(element_text(&preview, "series-existing").starts_with("6 performances"));
+    expect_redirect(
+        &submit_series(&show, &[times, shared, longer, ("create", &field_value(&preview, "create"))]).await,
+    );
+    assert_eq!(count_series_performances(&show), 9);
+    show.close().await;
+}
+
+#[tokio::test]
+async fn series_is_checked_again_when_it_is_confirmed() {
+    let show = SalesFixture::open().await;
+    let replica = &show.house.app.replica;
+    let preview = async |fields: &[(&str, &str)]| field_value(&submit_series(&show, fields).await, "create");
+    let week = [("times", "19:00"), ("until", "2099-03-07")];
+    let create = preview(&week).await;
+    let confirmed = [week[0], week[1], ("create", &create)];
+
+    replica.context().set_catalog_quotas(CatalogQuotas { performances: 8, ..CatalogQuotas::default() });
+    assert!(body_text(&submit_series(&show, &confirmed).await).contains("data-code=\"quota-exceeded\""));
+    assert_eq!(count_series_performances(&show), 0);
+
+    // A festival that began two days earlier still occupies the hall on the first day.
+    let later = [("times", "19:00")];
+    let create = preview(&later).await;
+    let set_duration = async |duration_min| {
+        let mut facts = replica.catalog_cache().read().event(show.event).unwrap().facts.clone();
+        facts.duration_min = Some(duration_min);
+        let action = Action::UpdateEvent { event: show.event, version: None, facts };
+        CatalogWriter::new(replica.clone(), ORGANIZER, false).write(None, action).await.unwrap();
+    };
+    set_duration(60 * 60).await;
+    let festival = [("times", "19:00"), ("from", "2099-02-27"), ("until", "2099-02-27")];
+    let create_festival = preview(&festival).await;
+    expect_redirect(
+        &submit_series(&show, &override_fields(&festival, &[("create", &create_festival)])).await,
+    );
+    set_duration(90).await;
+    let rejected = submit_series(&show, &[later[0], ("create", &create)]).await;
+    assert!(body_text(&rejected).contains("One performance would overlap"), "{}", body_text(&rejected));
+    assert_eq!(count_series_performances(&show), 1);
     show.close().await;
 }

@@ -218,9 +218,24 @@ org-hall-twice = { $count ->
    *[other] An { $count } Terminen ist zur selben Zeit noch etwas anderes im Saal. Jeder Platz wird zweimal verkauft.
 }
 org-series-taken = { $count ->
-    [one] An einem davon ist der Saal belegt
-   *[other] An { $count } davon ist der Saal belegt
+    [one] Ein Termin würde sich in diesem Saal mit einem anderen überschneiden
+   *[other] { $count } Termine würden sich in diesem Saal mit anderen überschneiden
 }
+org-series-overlap-advice = { $count ->
+    [one] Jeder Termin belegt den Saal eine Minute lang.
+   *[other] Jeder Termin belegt den Saal { $count } Minuten lang.
+} Wählen Sie andere Uhrzeiten, verkürzen Sie die Dauer der Veranstaltung, oder lassen Sie die Termine den Saal teilen.
+org-series-shared = Diese Termine teilen sich den Saal. Jeder verkauft die volle Kapazität.
+org-series-nothing = Es wird kein Termin angelegt
+org-series-existing = { $count ->
+    [one] Ein Termin besteht bereits und bleibt unverändert.
+   *[other] { $count } Termine bestehen bereits und bleiben unverändert.
+}
+org-series-interrupted = { $count ->
+    [one] Vor diesem Fehler wurde ein Termin angelegt.
+   *[other] Vor diesem Fehler wurden { $count } Termine angelegt.
+} Öffnen Sie die Vorschau erneut, um die übrigen anzulegen.
+org-series-share = Saal gemeinsam nutzen
 org-series-from = Erster Tag
 org-series-until = Letzter Tag
 org-weekdays = Wochentage

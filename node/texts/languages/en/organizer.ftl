@@ -218,9 +218,24 @@ org-hall-twice = { $count ->
    *[other] { $count } performances overlap others in the same hall, so their seats can be sold twice.
 }
 org-series-taken = { $count ->
-    [one] The hall is already booked for one of them
-   *[other] The hall is already booked for { $count } of them
+    [one] One performance would overlap another in this hall
+   *[other] { $count } performances would overlap others in this hall
 }
+org-series-overlap-advice = { $count ->
+    [one] Each performance uses the hall for one minute.
+   *[other] Each performance uses the hall for { $count } minutes.
+} Choose other times, shorten the event’s duration, or let the performances share the hall.
+org-series-shared = These performances share the hall. Each one sells its full capacity.
+org-series-nothing = No performance will be created
+org-series-existing = { $count ->
+    [one] One performance already exists and stays unchanged.
+   *[other] { $count } performances already exist and stay unchanged.
+}
+org-series-interrupted = { $count ->
+    [one] One performance was created before this error.
+   *[other] { $count } performances were created before this error.
+} Preview the series again to create the rest.
+org-series-share = Let them share the hall
 org-series-from = First day
 org-series-until = Last day
 org-weekdays = Days of the week

@@ -218,9 +218,24 @@ org-hall-twice = { $count ->
    *[other] En { $count } fechas, la sala tiene otra función a la misma hora. Cada asiento se vende dos veces.
 }
 org-series-taken = { $count ->
-    [one] La sala está ocupada en una de ellas
-   *[other] La sala está ocupada en { $count } de ellas
+    [one] Una función coincidiría con otra en esta sala
+   *[other] { $count } funciones coincidirían con otras en esta sala
 }
+org-series-overlap-advice = { $count ->
+    [one] Cada función ocupa la sala durante un minuto.
+   *[other] Cada función ocupa la sala durante { $count } minutos.
+} Elija otras horas, acorte la duración del evento o permita que las funciones compartan la sala.
+org-series-shared = Estas funciones comparten la sala. Cada una vende todo el aforo.
+org-series-nothing = No se creará ninguna función
+org-series-existing = { $count ->
+    [one] Una función ya existe y no cambia.
+   *[other] { $count } funciones ya existen y no cambian.
+}
+org-series-interrupted = { $count ->
+    [one] Se creó una función antes de este error.
+   *[other] Se crearon { $count } funciones antes de este error.
+} Abra de nuevo la vista previa para crear las demás.
+org-series-share = Compartir la sala
 org-series-from = Primer día
 org-series-until = Último día
 org-weekdays = Días de la semana

@@ -1,6 +1,5 @@
 //! Events: editing, importing and publishing them, and changing many performances at once.
 
-pub(super) mod bulk_actions;
 pub(super) mod bulk_change;
 pub(super) mod bulk_edit;
 mod bulk_kinds;

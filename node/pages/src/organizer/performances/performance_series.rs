@@ -9,18 +9,18 @@ use marquee_formats::forms::SeriesForm;
 use marquee_formats::forms::series::WEEKDAYS;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
-use marquee_ledger::EventId;
+use marquee_ledger::{EventId, HallId};
+use marquee_services::catalog::scheduling::{NewPerformance, SlotStatus};
 use marquee_services::catalog::terms::{
     ResolvedTerms, Resolver, lost_charge_warnings, move_first_terms_to_event,
 };
-use marquee_state::catalog::command::{Action, PerformanceOffer};
+use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Event, Schedule};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use super::performance_form::{time_field, time_zone_hint};
 use crate::organizer::access::OrganizerContext;
-use crate::organizer::events::bulk_actions::run_actions;
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
 };
@@ -34,6 +34,8 @@ use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
+/// The number of overlapping performances that the error names.
+const LISTED_OVERLAPS_MAX: usize = 5;
 const MINUTE_MS: u64 = 60_000;
 /// Maximum offset of the door opening and the end of sales from the start, in minutes.
 const START_OFFSET_MINUTES_MAX: u64 = 24 * 60;
@@ -48,17 +50,32 @@ struct SeriesPage {
     problem: Option<ProblemView>,
     form: Option<FormView>,
     preview: Option<SeriesPreview>,
+    overlaps: Option<Overlaps>,
+    /// The number of performances that were created before a concurrent change stopped the series.
+    interrupted: usize,
 }
 
 /// The performances that would be created.
 struct SeriesPreview {
     count: String,
-    create: String,
+    /// The value of the button, or `None` if all performances exist.
+    create: Option<String>,
     /// The buyer's prices under each price list that applies.
     prices: Vec<String>,
     months: Vec<MonthPreview>,
-    /// Start times at which the hall is already in use.
-    taken: Vec<String>,
+    /// The number of performances that are skipped because they exist.
+    existing: usize,
+    shares_hall: bool,
+}
+
+/// The performances that do not fit into the hall.
+struct Overlaps {
+    count: usize,
+    /// The first start times.
+    dates: Vec<String>,
+    /// The remedies, with the event's duration.
+    advice: String,
+    edit_href: String,
 }
 
 struct MonthPreview {
@@ -125,28 +142,62 @@ pub(in crate::organizer) async fn preview_or_create_series(
     let Some(series) = resolve_series(&organizer, &terms, schedules, &mut state) else {
         return organizer.show_rejected_form(&state, &page(&state));
     };
-    // Create only what was previewed: the button carries a hash of the previewed fields.
-    if state.fields.get("create") != hash_series_fields(&state.fields) {
-        let preview = Some(build_preview(&organizer, &event, &hall, &state.fields, &series));
+    let performances = series.to_performances(id, hall.hall.id);
+    let slots = organizer.writer.check_slots(&performances);
+    if slots.contains(&SlotStatus::HallInUse) {
+        let overlaps = Some(build_overlaps(&organizer, &event, &hall, &series, &slots));
+        return organizer.show_rejected_form(&state, &SeriesPage { overlaps, ..page(&state) });
+    }
+    let Some(count) = confirmed_count(&state.fields) else {
+        if state
+            .record_result(organizer.writer.check_performances(&performances), field_for_pointer)?
+            .is_none()
+        {
+            return organizer.show_rejected_form(&state, &page(&state));
+        }
+        let preview = Some(build_preview(&organizer, &hall, &state.fields, &series, &slots));
         return organizer.page_context.render(&SeriesPage { preview, ..page(&state) });
+    };
+    let mut created = Vec::new();
+    let result =
+        organizer.writer.create_performances(posted.idempotency_key(), &performances, &mut created).await;
+    if state.record_result(result, field_for_pointer)?.is_none() {
+        let interrupted = created.len();
+        return organizer.show_rejected_form(&state, &SeriesPage { interrupted, ..page(&state) });
     }
-    let mut actions = Vec::new();
-    for (schedule, variant) in series.performances {
-        let (resolved, offer) = &series.variants[variant];
-        let offer = PerformanceOffer { schedule, ..offer.clone() };
-        let action =
-            Action::CreatePerformance { key: None, event: id, event_owner: None, hall: hall.hall.id, offer };
-        actions.push((action, resolved.extension()));
+    move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
+    Ok(redirect_to(&format!("/organizer/events/{id}?made={count}")))
+}
+
+impl Series {
+    fn to_performances(&self, event: EventId, hall: HallId) -> Vec<NewPerformance> {
+        let performances = self.performances.iter().map(|&(schedule, variant)| {
+            let (resolved, offer) = &self.variants[variant];
+            NewPerformance::new(
+                event,
+                hall,
+                PerformanceOffer { schedule, ..offer.clone() },
+                resolved.extension(),
+            )
+        });
+        performances.collect()
     }
-    let (count, problem) = run_actions(&organizer.writer, posted.idempotency_key(), actions).await;
-    if problem.is_none() {
-        move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
+
+    /// Returns the performances whose entry in `slots` is `status`.
+    fn with_status(&self, slots: &[SlotStatus], status: SlotStatus) -> Vec<(Schedule, usize)> {
+        let matching = self.performances.iter().zip(slots).filter(|(_performance, slot)| **slot == status);
+        matching.map(|(performance, _slot)| *performance).collect()
     }
-    // Resubmitting the unchanged form resumes where it stopped.
-    match state.record_result(problem.map_or(Ok(count), Err), performance_input::field_for_pointer)? {
-        Some(count) => Ok(redirect_to(&format!("/organizer/events/{id}?made={count}"))),
-        None => organizer.show_rejected_form(&state, &page(&state)),
-    }
+}
+
+/// Returns the previewed number of new performances if the user has confirmed exactly these fields. The button carries
+/// both, so that a resubmission reports the same number although it creates nothing.
+fn confirmed_count(fields: &FormValues) -> Option<usize> {
+    fields.get("create").strip_prefix(&hash_series_fields(fields))?.strip_prefix('-')?.parse().ok()
+}
+
+fn field_for_pointer(pointer: &str) -> String {
+    if pointer == "starts_at" { "times".to_owned() } else { performance_input::field_for_pointer(pointer) }
 }
 
 /// Hashes the fields that define the series, regardless of their order and of empty inputs.
@@ -259,23 +310,40 @@ fn resolve_series(
     state.confirm_warnings(warnings).then_some(series)
 }
 
-fn build_preview(
+fn build_overlaps(
     organizer: &OrganizerContext,
     event: &Event,
     hall: &SelectedHall,
+    series: &Series,
+    slots: &[SlotStatus],
+) -> Overlaps {
+    let localizer = &organizer.localizer;
+    let overlapping = series.with_status(slots, SlotStatus::HallInUse);
+    let listed = overlapping.iter().take(LISTED_OVERLAPS_MAX);
+    Overlaps {
+        count: overlapping.len(),
+        dates: listed
+            .map(|(schedule, _variant)| localizer.format_time(schedule.starts_at_ms, &hall.zone).text)
+            .collect(),
+        advice: localizer.count("org-series-overlap-advice", event.facts.length_ms() / MINUTE_MS),
+        edit_href: format!("/organizer/events/{}/edit", event.id),
+    }
+}
+
+fn build_preview(
+    organizer: &OrganizerContext,
+    hall: &SelectedHall,
     fields: &FormValues,
     series: &Series,
+    slots: &[SlotStatus],
 ) -> SeriesPreview {
-    let (localizer, catalog) =
-        (&organizer.localizer, organizer.page_context.app.replica.catalog_cache().read());
-    let (mut months, mut taken) = (Vec::<MonthPreview>::new(), Vec::new());
-    for (schedule, variant) in &series.performances {
+    let localizer = &organizer.localizer;
+    let new = series.with_status(slots, SlotStatus::Free);
+    let mut months = Vec::<MonthPreview>::new();
+    for (schedule, variant) in &new {
         let at_ms = schedule.starts_at_ms;
         let (mut date, name) =
             (localizer.format_time(at_ms, &hall.zone).text, localizer.format_month(at_ms, &hall.zone));
-        if catalog.find_hall_conflict(&hall.hall, None, at_ms, at_ms + event.facts.length_ms()).is_some() {
-            taken.push(date.clone());
-        }
         if let Some((_id, list)) = &series.variants[*variant].0.price_list {
             date = format!("{date} · {list}");
         }
@@ -291,11 +359,16 @@ fn build_preview(
         format!("{} · {}", describe_buyer_prices(localizer, resolved), describe_list(localizer, resolved))
     });
     SeriesPreview {
-        count: localizer.count("org-series-count", series.performances.len() as u64),
-        create: hash_series_fields(fields),
+        count: if new.is_empty() {
+            localizer.t("org-series-nothing")
+        } else {
+            localizer.count("org-series-count", new.len() as u64)
+        },
+        create: (!new.is_empty()).then(|| format!("{}-{}", hash_series_fields(fields), new.len())),
         prices: prices.collect(),
         months,
-        taken,
+        existing: slots.len() - new.len(),
+        shares_hall: fields.contains("shares_hall"),
     }
 }
 
@@ -346,6 +419,8 @@ fn build_page(
         problem: state.problem_view(),
         form,
         preview: None,
+        overlaps: None,
+        interrupted: 0,
     }
 }
 

@@ -10,7 +10,7 @@ use marquee_cluster::waiting_room::fetch_status;
 use marquee_compile_once::compile_once;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
-use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage, stored_size};
+use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};
 use marquee_state::catalog::entity::{Performance, Schedule};
 use marquee_state::catalog::publication::PublicationAction;
@@ -18,14 +18,12 @@ use marquee_state::levels;
 use marquee_state::organizations::Resource;
 use marquee_state::partition::Partition;
 
-use super::proposals::{HALL_IN_USE, NO_PRICE};
+use super::proposals::NO_PRICE;
 use super::{Planner, Proposal, Slot, fingerprint};
-use crate::catalog::WriteError;
 use crate::catalog::publishing::change_publication;
+use crate::catalog::scheduling::{HALL_IN_USE, IN_FLIGHT_MAX, NewPerformance};
+use crate::catalog::step_keys::derive_key;
 use crate::{Problem, kinds};
-
-/// Maximum number of commands in flight. The Raft leader paces and batches them.
-const IN_FLIGHT_MAX: usize = 128;
 
 /// A new schedule for one version of a performance, or its deletion.
 #[derive(Clone, Copy)]
@@ -61,46 +59,13 @@ impl Planner {
     /// rest.
     #[compile_once]
     pub async fn create(&self, key: Option<RequestKey>, proposals: &[Proposal]) -> Result<(), Problem> {
-        self.check_creation(proposals)?;
-        let (writer, mut undo) = (self.writer()?, Vec::new());
-        // The ledger accepts an overlap only from the performance that shares the hall, so that one must come second.
-        for shares_hall in [false, true] {
-            for batch in proposals.chunks(IN_FLIGHT_MAX) {
-                let (mut writes, mut sent) = (Vec::new(), Vec::new());
-                for proposal in batch {
-                    let Some(offer) =
-                        proposal.offer.as_ref().filter(|offer| offer.schedule.shares_hall() == shares_hall)
-                    else {
-                        continue;
-                    };
-                    let (event, hall) = (proposal.event.id, proposal.slot.hall);
-                    let action = Action::CreatePerformance {
-                        key: None,
-                        event,
-                        event_owner: None,
-                        hall,
-                        offer: offer.clone(),
-                    };
-                    let key = derive_key(key, [event.0, hall.0, offer.schedule.starts_at_ms.into()]);
-                    writes.push(writer.write_with_terms(key, action, proposal.terms.extension()));
-                    sent.push((event, hall, offer.schedule.starts_at_ms));
-                }
-                let mut failure = None;
-                for (result, (event, hall, starts_at_ms)) in join_all(writes).await.into_iter().zip(sent) {
-                    match result {
-                        Ok(outcome) => undo.extend(undo_creation(&outcome)),
-                        // A concurrent request created the same performance.
-                        Err(WriteError::HallTaken { .. })
-                            if self.existing(event, hall, starts_at_ms).is_some() => {}
-                        Err(error) => failure = Some(Problem::from(error)),
-                    }
-                }
-                if let Some(problem) = failure {
-                    return Err(self.roll_back(problem, &undo).await);
-                }
-            }
-        }
-        Ok(())
+        let performances = self.new_performances(proposals)?;
+        let mut created = Vec::new();
+        let Err(problem) = self.writer()?.create_performances(key, &performances, &mut created).await else {
+            return Ok(());
+        };
+        let undo: Vec<Edit> = created.iter().filter_map(undo_creation).collect();
+        Err(self.roll_back(problem, &undo).await)
     }
 
     /// Moves a performance without orders. In another hall, a new performance replaces it. Returns false, without a
@@ -230,25 +195,28 @@ impl Planner {
         self.apply(key, &edits).await
     }
 
-    /// Checks the proposals together, because concurrent writes would each see the same free quota.
-    pub(super) fn check_creation(&self, proposals: &[Proposal]) -> Result<(), Problem> {
+    /// Returns the proposals that do not exist yet, or the first obstacle.
+    pub(super) fn new_performances(&self, proposals: &[Proposal]) -> Result<Vec<NewPerformance>, Problem> {
         // Older nodes would list planned performances.
         if self.context.replica().feature_level() < levels::PRICE_LISTS {
             return Err(Problem::new(kinds::UPDATE_UNFINISHED));
         }
-        let (writer, mut added, mut bytes) = (self.writer()?, CatalogUsage::default(), 0);
+        let mut performances = Vec::new();
         for proposal in proposals {
             if let Some(obstacle) = &proposal.obstacle {
                 return Err(Problem::invalid("/starts_at", obstacle));
             }
-            if let Some(offer) = &proposal.offer {
-                writer.require_editing(Resource::Event(proposal.event.id))?;
-                added.performances += 1;
-                bytes += stored_size(offer);
+            if let Some(offer) = proposal.offer.clone() {
+                let extension = proposal.terms.extension();
+                performances.push(NewPerformance::new(
+                    proposal.event.id,
+                    proposal.slot.hall,
+                    offer,
+                    extension,
+                ));
             }
         }
-        writer.check_quotas(added)?;
-        Ok(writer.check_added_bytes(bytes).map_err(WriteError::Quota)?)
+        Ok(performances)
     }
 
     /// The replacement stays planned until the original is gone, so the two are never on sale together.
@@ -338,12 +306,6 @@ fn undo_creation(outcome: &Outcome) -> Option<Edit> {
     let Outcome::Created(created) = outcome else { return None };
     let &CreatedEntity::Performance(performance) = created.first()? else { return None };
     Some(Edit { performance, version: 1, schedule: None })
-}
-
-/// Derives a command's key from its subject. Its position would change once a part of the request is done.
-pub(super) fn derive_key(key: Option<RequestKey>, subject: [u128; 3]) -> Option<RequestKey> {
-    let (key, hash) = (key?, blake3::hash(subject.map(u128::to_le_bytes).as_flattened()));
-    Some(RequestKey { id: key.id ^ u128::from_le_bytes(*hash.as_bytes().first_chunk()?), body: key.body })
 }
 
 pub(super) fn outdated() -> Problem {

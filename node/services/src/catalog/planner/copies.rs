@@ -9,9 +9,10 @@ use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::{PerformanceId, RequestKey};
 use marquee_state::catalog::entity::Performance;
 
-use super::changes::{derive_key, outdated};
+use super::changes::outdated;
 use super::{Planner, Proposal};
 use crate::Problem;
+use crate::catalog::step_keys::derive_key;
 use crate::selling::use_cases::kill_seats;
 
 /// Maximum number of performances whose seats are read or killed at the same time.
@@ -42,7 +43,7 @@ impl Planner {
     /// If the proposals cannot be created, or the venue's leader does not respond.
     #[compile_once]
     pub async fn copy_losses(&self, proposals: &[Proposal]) -> Result<Vec<CopyLosses>, Problem> {
-        self.check_creation(proposals)?;
+        self.writer()?.check_performances(&self.new_performances(proposals)?)?;
         let mut losses = Vec::new();
         for batch in proposals.chunks(CONCURRENT_MAX) {
             let mut reads = Vec::new();

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use jiff::civil::Date;
 use marquee_ledger::plural::counted;
 use marquee_ledger::pricing::TierEnd;
-use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Event, Format, Performance, Schedule};
@@ -14,12 +13,12 @@ use marquee_state::catalog::rules::RuleChange;
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::{Planner, Slot, add_days};
+use crate::catalog::scheduling::{HALL_IN_USE, SlotChecker, SlotStatus, find_existing};
 use crate::catalog::terms::{ListChoice, ResolvedTerms, TermsRequest};
 use crate::{Problem, kinds};
 
 /// The maximum number of performances in one change: a week of 40 halls with seven shows a day.
 const PERFORMANCES_MAX: usize = 2_000;
-pub(super) const HALL_IN_USE: &str = "the hall is in use at that time";
 pub(super) const NO_PRICE: &str = "no price list or other terms set the prices for this hall and time";
 
 /// A performance that could be created.
@@ -63,7 +62,7 @@ impl Planner {
             let schedule = Schedule { starts_at_ms, on_sale_until_ms, ..Schedule::PLACEHOLDER };
             proposals.push(self.check(event, slot, schedule, &request)?);
         }
-        mark_overlaps(&mut proposals);
+        self.mark_overlaps(&mut proposals);
         Ok(proposals)
     }
 
@@ -97,7 +96,7 @@ impl Planner {
                 ..self.propose_repeat(original, days_later)?
             });
         }
-        mark_overlaps(&mut proposals);
+        self.mark_overlaps(&mut proposals);
         Ok(proposals)
     }
 
@@ -185,10 +184,7 @@ impl Planner {
         hall: HallId,
         starts_at_ms: u64,
     ) -> Option<Arc<Performance>> {
-        self.catalog()
-            .run_schedule(event, self.venue.id, starts_at_ms..starts_at_ms + 1)
-            .find(|known| known.hall == hall && known.status == PerformanceStatus::Scheduled)
-            .cloned()
+        find_existing(&self.catalog(), event, hall, starts_at_ms).cloned()
     }
 
     fn check(
@@ -213,22 +209,17 @@ impl Planner {
         let obstacle = faults.finish().err().into_iter().flatten().next().map(|fault| fault.detail);
         Ok(Proposal { event, slot, terms, obstacle, schedule, offer, original: None })
     }
-}
 
-/// Marks each proposal that overlaps an earlier one.
-fn mark_overlaps(proposals: &mut [Proposal]) {
-    let mut taken: Vec<(HallId, u64, u64)> = Vec::new();
-    for proposal in
-        proposals.iter_mut().filter(|proposal| proposal.offer.is_some() && !proposal.schedule.shares_hall())
-    {
-        let from_ms = proposal.schedule.starts_at_ms;
-        let until_ms = from_ms + proposal.event.facts.length_ms();
-        if taken.iter().any(|&(hall, start_ms, end_ms)| {
-            hall == proposal.slot.hall && start_ms < until_ms && from_ms < end_ms
-        }) {
-            proposal.obstacle = Some(HALL_IN_USE.to_owned());
-        } else {
-            taken.push((proposal.slot.hall, from_ms, until_ms));
+    /// Marks each proposal that overlaps an earlier one.
+    fn mark_overlaps(&self, proposals: &mut [Proposal]) {
+        let catalog = self.catalog();
+        let mut checker = SlotChecker::new(&catalog);
+        for proposal in proposals.iter_mut().filter(|proposal| proposal.offer.is_some()) {
+            if checker.claim(proposal.event.id, proposal.slot.hall, proposal.schedule)
+                == SlotStatus::HallInUse
+            {
+                proposal.obstacle = Some(HALL_IN_USE.to_owned());
+            }
         }
     }
 }
