@@ -4,7 +4,7 @@ groups:
   - name: marquee
     rules:
       - alert: GroupWithoutHome
-        expr: max by (group) (marquee_group_has_home) == 0
+        expr: max by (group) (marquee_group_has_home) == 0 unless on (group) marquee_box_office_closed
         for: 1m
         annotations:
           summary: "Raft group {{ $labels.group }} has no leader; its venues and accounts are unavailable"
@@ -139,7 +139,7 @@ groups:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           runbook: docs/runbook.md#nodedown
       - alert: NodeNotHeard
-        expr: marquee_peer_alive == 0 unless marquee_peer_replaced == 1
+        expr: marquee_peer_alive == 0 unless marquee_peer_replaced == 1 unless on (node) marquee_box_office_closed
         # Longer than cluster.repair.dead_after, so that self-repair can finish first.
         for: 10m
         annotations:

@@ -280,6 +280,15 @@ tests:
       - { eval_time: 7m, expr: *firing, exp_samples: [] }
       - { eval_time: 12m, expr: *firing, exp_samples: [] }
 
+  - name: a closed box office is switched off
+    interval: 1m
+    input_series:
+      - { series: 'marquee_peer_alive{node="n4"}', values: '1 0x15' }
+      - { series: 'marquee_group_has_home{group="g4"}', values: '1 0x15' }
+      - { series: 'marquee_box_office_closed{node="n4",group="g4"}', values: '1x16' }
+    promql_expr_test:
+      - { eval_time: 12m, expr: *firing, exp_samples: [] }
+
   - name: the disk fills up
     interval: 1m
     input_series:

@@ -150,6 +150,7 @@ impl ConfinedSender<'_> {
         match query {
             ExtendedQuery::Settings(query) => !query.with_secrets,
             ExtendedQuery::NamedRecord(query) => query.0 == standalone_brand::RECORD_NAME,
+            ExtendedQuery::Assignments(query) => query.office == Some(self.office.node),
             ExtendedQuery::Arrival(query) => self
                 .placement(query.venue)
                 .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to)),
@@ -213,6 +214,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::ReservationSearch(_)
             | ExtendedQuery::Lookup(_)
             | ExtendedQuery::OperatorEmails(_)
+            | ExtendedQuery::VenueActivity(_)
             | ExtendedQuery::SalesPauses(_) => false,
         }
     }

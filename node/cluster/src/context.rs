@@ -41,6 +41,7 @@ use super::queries::venues::VenueStateQuery;
 use super::queries::{Found, Query, ReadQuery, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
 use crate::admission;
+use crate::assignments::Assignments;
 #[doc(hidden)]
 pub use crate::compat::context::*;
 use crate::load::LoadShedder;
@@ -100,6 +101,7 @@ pub struct NodeContext {
     /// The work that self-repair has postponed, while this node leads the directory.
     pub(crate) repair_waits: Mutex<Vec<Wait>>,
     homes: RwLock<BTreeMap<GroupId, Replica>>,
+    assignments: RwLock<Arc<Assignments>>,
     price_rule: RwLock<Option<PriceValidator>>,
     has_test_payments: AtomicBool,
     has_gateway: AtomicBool,
@@ -153,6 +155,7 @@ impl NodeContext {
             load: LoadShedder::default(),
             repair_waits: Mutex::default(),
             homes: RwLock::default(),
+            assignments: RwLock::default(),
             price_rule: RwLock::default(),
             has_test_payments: AtomicBool::new(false),
             has_gateway: AtomicBool::new(true),
@@ -164,6 +167,17 @@ impl NodeContext {
             settings_changes: watch::Sender::new(()),
             providers: RwLock::default(),
         })
+    }
+
+    /// Returns this node's copy of the assignments of box offices. It lags by about a second, or for as long as the node is
+    /// offline.
+    #[must_use]
+    pub fn assignments(&self) -> Arc<Assignments> {
+        Arc::clone(&self.assignments.read())
+    }
+
+    pub(crate) fn replace_assignments(&self, assignments: Assignments) {
+        *self.assignments.write() = Arc::new(assignments);
     }
 
     /// Sets the store of the replicated settings. Only the first call has an effect.

@@ -28,6 +28,7 @@
 //! | [`self_repair`] | replacing the replicas of dead nodes, and spreading data over new nodes |
 //! | [`placement_rules`] | keeping replicas within a region, or spread across regions |
 //! | [`migration`] | moving venues between groups while sales continue |
+//! | [`assignments`] | opening and closing the box offices that venues are assigned to |
 //! | [`shard_moves`] | moving account shards between groups |
 //! | [`placeholder_events`] | replacing the events that a rollback has lost |
 //! | [`placement_check`] | checking that each venue and account shard is in the group that the directory names |
@@ -54,6 +55,7 @@
 
 pub mod adaptive_timeouts;
 pub mod admission;
+pub mod assignments;
 pub mod audit_notes;
 pub mod blocking;
 pub mod card_testing;

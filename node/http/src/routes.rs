@@ -135,6 +135,9 @@ routes! {
     POST   "/v1/cluster/shards/{id}/move"                         Anywhere Operator                    Usual Small Api  1 Never  NoStore Change("cluster.shards.move.create") => SHARD_MOVE;
     GET    "/v1/cluster/venues/{id}/move"                         Anywhere Operator                    Usual Small Api  1 Never  NoStore Off    => VENUE_MOVE;
     POST   "/v1/cluster/venues/{id}/move"                         Anywhere Operator                    Usual Small Api  1 Never  NoStore Change("cluster.venues.move.create") => VENUE_MOVE_POST;
+    GET    "/v1/cluster/assignments"                              FullNode Operator                    Usual Small Api  1 Never  NoStore Off    => ASSIGNMENTS;
+    POST   "/v1/cluster/assignments"                              FullNode Operator                    Usual Small Api  1 Never  NoStore Change("cluster.assignments.create") => ASSIGNMENTS_POST;
+    DELETE "/v1/cluster/assignments/{id}"                         FullNode Operator                    Usual Small Api  1 Never  NoStore Change("cluster.assignments.delete") => ASSIGNMENT_DELETE;
     POST   "/v1/cluster/venues/{id}/promotion"                    Anywhere Operator                    Usual Small Api  1 Never  NoStore Change("cluster.venues.promotion.create") => VENUE_PROMOTION;
     POST   "/v1/cluster/nodes/{id}/promotion"                     Anywhere Operator                    Usual Small Api  1 Never  NoStore Change("cluster.nodes.promotion.create") => NODE_PROMOTION;
     POST   "/v1/cluster/venues/{id}/drill"                        Anywhere Operator                    Usual Small Api  1 Never  NoStore Change("cluster.venues.drill.create") => VENUE_DRILL;
@@ -144,6 +147,9 @@ routes! {
 
     // Box offices: tills, doors and allotments.
     GET    "/v1/offices"                                          Anywhere SignedIn                    Usual Small Api  1 Never  NoStore Off    +AnyKey => OFFICES;
+    GET    "/v1/local-offices"                                    Anywhere Anyone                      Usual Small Api  1 Never  NoStore Off    => LOCAL_OFFICES;
+    GET    "/v1/venues/{id}/box-office-node"                      FullNode Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Off    => BOX_OFFICE_NODE;
+    PUT    "/v1/venues/{id}/box-office-node"                      FullNode Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("venues.box-office-node.update") needs ServeBuyers => BOX_OFFICE_NODE_PUT;
     GET    "/v1/offices/{id}"                                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE;
     GET    "/v1/offices/{id}/performances"                        Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_PERFORMANCES;
     GET    "/v1/offices/{id}/members"                             Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Off    => OFFICE_MEMBERS;

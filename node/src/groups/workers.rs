@@ -9,7 +9,9 @@ use marquee_cluster::identity::ClusterMembership;
 use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::net::PeerLiveness;
 use marquee_cluster::replica::{Failure, Replica};
-use marquee_cluster::{divergence_repair, migration, placeholder_events, rebalancer, self_repair};
+use marquee_cluster::{
+    assignments, divergence_repair, migration, placeholder_events, rebalancer, self_repair,
+};
 use marquee_ledger::rows_read;
 use marquee_replication::NodeId;
 use marquee_replication::feed::Feed;
@@ -127,6 +129,7 @@ impl GroupWorkers {
             && self.has_offices
         {
             self.spawn(pending_cancellations::run_cancellation_worker(Arc::clone(peers), replica.clone()));
+            self.spawn(assignments::run_opening_worker(Arc::clone(peers), replica.clone()));
         }
         // A simulated node runs the controller only if its scenario enables it from the start.
         if let Some(ClusterServices { peers, .. }) = cluster

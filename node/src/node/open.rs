@@ -21,7 +21,7 @@ use marquee_cluster::peers::RoutablePeers;
 use marquee_cluster::public_cache::{PublicCache, offline_copy};
 use marquee_cluster::replica::Clock;
 use marquee_cluster::timekeeper::{self, Timekeeper};
-use marquee_cluster::{confinement, join_protocol, provider_lookup, rpc_server};
+use marquee_cluster::{assignments, confinement, join_protocol, provider_lookup, rpc_server};
 use marquee_config::{ExtendedSettings, FailoverMode, Settings};
 use marquee_http::NodeState;
 use marquee_http::catalog::layout_cache::HallLayoutCache;
@@ -267,6 +267,7 @@ impl Node {
         });
         context.set_test_payments(providers.is_test_mode());
         install_providers(&context, &shared, &groups, &providers.clients);
+        assignments::load_stored_copy(&context);
         home_client.set_local_handler(Arc::clone(groups.servers()) as _);
         let front = groups.open_group(GroupId(node.0), true, net.as_ref()).await?;
         if !has_peers {
@@ -310,6 +311,7 @@ impl Node {
             }));
             groups.watch_assignments(net);
             net.spawn(provider_lookup::run_lookup_worker(Arc::clone(front.app.replica.context())));
+            net.spawn(assignments::run_copy_worker(Arc::clone(front.app.replica.context()), node));
             net.spawn(member_notices::run_notice_worker(front.app.replica.clone()));
             net.spawn(offline_copy::run_save_worker(front.app.replica.clone()));
             net.spawn(keep_node_registered(front.app.replica.clone(), node, address, net.watch_address()));

@@ -19,6 +19,7 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, DirectoryView, GroupKind, GroupRecord, NodeRecord, NodeStatus};
 pub use takeover::{ReplicaPosition, ReplicaPositions, TakeoverTarget};
 
+pub(crate) use self::rules::check_residency;
 use super::rebalancer::rebalance_replicas;
 #[doc(hidden)]
 pub use crate::compat::planning::*;
@@ -499,7 +500,7 @@ impl ClusterPlanner<'_> {
             Some(_) | None => {}
         }
         if placement.moving_to.is_none() {
-            self.check_residency(venue, placement.group, to)?;
+            check_residency(self.view, venue, placement.group, to)?;
         }
         plan.steps.push(PlanStep::Transfers { venue, from: placement.group, to });
         let away = [placement.group, to].into_iter().filter(|group| !self.homes.contains_key(group));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use marquee_replication::{GroupId, NodeId};
-use marquee_state::directory::{Change, GroupRecord, PlacementRule};
+use marquee_state::directory::{Change, DirectoryView, GroupRecord, PlacementRule};
 
 use super::{ClusterPlanner, Plan, PlanError};
 use crate::placement_rules::{RuleViolation, enforce_rule, find_violation, permits_replica};
@@ -51,13 +51,18 @@ impl ClusterPlanner<'_> {
         }
         Err(PlanError::BreaksRule { group: group.id, region: region.to_owned() })
     }
+}
 
-    /// Rejects moving a venue out of a region whose rule is `local`.
-    pub(super) fn check_residency(&self, venue: u32, from: GroupId, to: GroupId) -> Result<(), PlanError> {
-        let Some((region, PlacementRule::Local)) = self.view.rule_of_group(from) else { return Ok(()) };
-        if self.view.region_of_group(to) == Some(region) {
-            return Ok(());
-        }
-        Err(PlanError::LeavesRegion { venue, region: region.to_owned() })
+/// Rejects moving a venue out of a region whose rule is `local`.
+pub(crate) fn check_residency(
+    view: &DirectoryView,
+    venue: u32,
+    from: GroupId,
+    to: GroupId,
+) -> Result<(), PlanError> {
+    let Some((region, PlacementRule::Local)) = view.rule_of_group(from) else { return Ok(()) };
+    if view.region_of_group(to) == Some(region) {
+        return Ok(());
     }
+    Err(PlanError::LeavesRegion { venue, region: region.to_owned() })
 }

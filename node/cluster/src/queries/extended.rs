@@ -128,6 +128,8 @@ extended_queries! {
     ReservationSearch(super::reservations::IndexedReservations),
     Lookup(super::lookup::LookupQuery),
     OperatorEmails(super::accounts::OperatorEmailsQuery),
+    Assignments(crate::assignments::AssignmentsQuery),
+    VenueActivity(crate::assignments::VenueActivityQuery),
 }
 
 impl ExtendedQuery {

@@ -71,21 +71,23 @@ impl ReadQuery for ObserveGroupQuery {
             learners: members.learners,
             is_changing: members.is_changing,
             is_upgrading: replica.group().level() < replica.max_feature_level(),
-            busy_venue: find_busy_venue(replica, state)?,
+            busy_venue: busy_venues(replica, state)?.pop_first(),
             has_paused_sales: !replica.paused_venues()?.is_empty(),
         })
     }
 }
 
-fn find_busy_venue(replica: &Replica, state: &Snapshot) -> Result<Option<u32>, Failure> {
+/// Returns the group's venues whose waiting room is in use.
+pub(crate) fn busy_venues(replica: &Replica, state: &Snapshot) -> Result<BTreeSet<u32>, Failure> {
     let (ledger, rooms, now_ms) = (state.ledger()?, &replica.context().rooms, replica.now_ms());
+    let mut venues = rooms.venues_with_unscheduled_room(replica.id());
     for room in ledger.waiting_rooms()? {
         let sale = read_sale(&ledger, &room.performances, now_ms)?;
         if sale.is_some_and(|sale| is_room_active(sale, rooms.has_queue(replica.id(), room.id), now_ms)) {
-            return Ok(room.performances.first().map(|performance| performance.partition()));
+            venues.extend(room.performances.iter().map(|performance| performance.partition()));
         }
     }
-    Ok(rooms.venues_with_unscheduled_room(replica.id()).pop_first())
+    Ok(venues)
 }
 
 /// A room can be scheduled months ahead and stays until its sale ends, so its existence alone means no load.

@@ -10,6 +10,7 @@ mod controller;
 mod report;
 pub(crate) mod state;
 
+pub(crate) use controller::busy_venues;
 pub use controller::{GroupObservation, ObserveGroupQuery, run_repair_controller};
 pub use report::{RepairMessage, RepairReport, RepairReportQuery, fetch_report};
 pub use state::{pin_manual_change, pin_manual_changes, set_paused};

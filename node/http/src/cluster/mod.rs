@@ -4,6 +4,7 @@
 //! change is recorded in the cluster directory, and a background task in each group (`rebalancer`) carries it
 //! out.
 
+pub mod assignments;
 pub mod conditions;
 mod conflicts;
 pub mod edge_credentials;
@@ -103,6 +104,9 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::SHARD_MOVE, routes!(shard_moves::move_shard))
         .api_route(&routes::VENUE_MOVE_POST, routes!(venue_moves::move_venue))
         .api_route(&routes::VENUE_MOVE, routes!(venue_moves::read_move_progress))
+        .api_route(&routes::ASSIGNMENTS, routes!(assignments::list_assignments))
+        .api_route(&routes::ASSIGNMENTS_POST, routes!(assignments::assign_venue))
+        .api_route(&routes::ASSIGNMENT_DELETE, routes!(assignments::unassign_venue))
         .api_route(&routes::VENUE_PROMOTION, routes!(takeover::take_over_venue))
         .api_route(&routes::NODE_PROMOTION, routes!(takeover::take_over_node))
         .api_route(&routes::VENUE_DRILL, routes!(takeover_drill::run_takeover_drill))

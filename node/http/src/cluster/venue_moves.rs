@@ -89,7 +89,10 @@ pub(super) async fn move_venue(
         && let Some(destination) = placement.moving_to
         && placement.takeover_in_progress().is_none()
     {
-        return Ok(axum::Json(office.cancel_move(placement, destination, &query).await?));
+        let suspension = office.suspend_assignment(venue, query.plan).await?;
+        let mut body = office.cancel_move(placement, destination, &query).await?;
+        body.warnings.extend(suspension);
+        return Ok(axum::Json(body));
     }
     let plan = office.make_plan(|situation| situation.move_venue(venue, to))?;
     if !query.plan && !query.only_if_idle && office.has_pending_cancellations() {
@@ -107,9 +110,13 @@ pub(super) async fn move_venue(
     if !query.plan && !query.only_if_idle {
         pin_manual_change(&app.replica, &command).await?;
     }
+    // Rebalancing moves a closed venue between regional groups, which its assignment follows.
+    let suspension =
+        if query.only_if_idle { None } else { office.suspend_assignment(venue, query.plan).await? };
     let source = office.view.group_of_venue(venue);
     let mut body =
         office.submit_change(&plan, query.plan, &key, command, "operator started a venue move").await?;
+    body.0.warnings.extend(suspension);
     if app.is_box_office_only(venue) {
         let words = format!(
             "The box office of {source} is offline, so the move starts when it reconnects, even if you stop waiting. To \

@@ -9,7 +9,7 @@ use marquee_cluster::replica::Replica;
 use marquee_cluster::workers::WorkerStatus;
 use marquee_ledger::rows_read::{self, RowCounter};
 use marquee_replication::membership::Liveness;
-use marquee_replication::{DivergenceStatus, NodeId};
+use marquee_replication::{DivergenceStatus, GroupId, NodeId};
 use marquee_services::organizations::payment_blocks::blocked_sellers;
 
 use super::exposition::{Exposition, label};
@@ -359,6 +359,9 @@ fn write_cluster_metrics(app: &App, text: &mut Exposition) {
         (label("node", node.id), u8::from(has_group && !in_use.contains(&node.id)))
     });
     text.labeled("peer_replaced", "gauge", "Whether all of the peer's replicas were replaced.", replaced);
+    let closed = app.replica.context().assignments().closed_offices(&view).into_iter();
+    let closed = closed.map(|node| ([label("node", node), label("group", GroupId(node.0))].concat(), 1));
+    text.labeled("box_office_closed", "gauge", "Present while a box office may be switched off.", closed);
     let ahead = net
         .gossip
         .watch_values()

@@ -83,6 +83,8 @@ struct BranchBody {
     name: String,
     /// The node whose group holds the branch's ledger; null on a standalone node.
     node: Option<String>,
+    /// Base URL of the branch's tills, if it is on a box office node.
+    staff_url: Option<String>,
     #[schema(format = Int64)]
     limit: Option<u32>,
     rule: Option<AllotmentRuleBody>,
@@ -203,6 +205,7 @@ impl BranchBody {
             id,
             name: branch.name,
             node: node.map(|node| node.facts.name.clone()),
+            staff_url: app.staff_url(id),
             limit: branch.limit,
             rule: branch.rule.map(Into::into),
         }

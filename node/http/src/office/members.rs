@@ -284,8 +284,7 @@ async fn build_clerk_role(app: &App, form: &MemberForm) -> Result<OfficeRole, Pr
 }
 
 fn build_setup_code(app: &App, invitation: MemberKey) -> Result<DeviceSetupCode, Problem> {
-    // The scanners of a box office must reach it while the venue is offline.
-    let base_url = if app.is_box_office() { app.public_url.clone() } else { app.shop_url() };
+    let base_url = app.staff_url(invitation.office).unwrap_or_else(|| app.shop_url());
     // The code goes in the URL fragment, which never appears in server logs.
     let url = format!("{base_url}/door#{invitation}");
     let code = QrMatrix::encode(&url).map_err(|error| Problem::internal(&error))?;

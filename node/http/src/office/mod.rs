@@ -7,6 +7,7 @@
 //! - Accounting: [`reports`] sums a venue's closings, voids and reseller sales.
 //! - Door: `checkins`, `door_rules`, and the `door_manifest` for offline scanning.
 //! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
+//! - Selling offline: `nodes` opens and closes a venue's box office node.
 //!
 //! Amounts are in minor units of the accompanying currency. Seat labels use the language in
 //! `Accept-Language`.
@@ -23,6 +24,7 @@ mod door_manifest;
 pub(crate) mod door_rules;
 pub(crate) mod fields;
 mod members;
+mod nodes;
 mod offices;
 mod order_lines;
 pub mod phone_orders;
@@ -44,6 +46,7 @@ use crate::routing::Routes;
 pub(crate) fn router(app: &App) -> Routes {
     offices::router(app)
         .merge(members::router(app))
+        .merge(nodes::router(app))
         .merge(bookings::router(app))
         .merge(customers::router(app))
         .merge(phone_orders::router(app))

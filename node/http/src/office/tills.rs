@@ -64,6 +64,11 @@ struct TillBody {
     unprinted: Vec<u64>,
     /// Device faults that need attention.
     troubles: Vec<DeviceFault>,
+    /// Id of the box office node that sells for this till without the internet. Null while no node does.
+    #[schema(example = "n4")]
+    offline_node: Option<String>,
+    /// Base URL of the till's box office node; null if it has none.
+    staff_url: Option<String>,
 }
 
 /// Details for opening a till session.
@@ -400,6 +405,8 @@ async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
         has_terminal: devices.is_some_and(|devices| devices.terminal.is_some()),
         unprinted: unprinted_receipts(&app, id)?,
         troubles: app.devices.faults(id),
+        offline_node: app.offline_node(id.office()),
+        staff_url: app.staff_url(id.office()),
     }))
 }
 

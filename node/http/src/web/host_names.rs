@@ -95,7 +95,8 @@ impl App {
     }
 
     /// Returns whether this node is a box office, to which the shop's hosts never lead.
-    pub(crate) fn is_box_office(&self) -> bool {
+    #[must_use]
+    pub fn is_box_office(&self) -> bool {
         self.is_confined_box_office()
             || self.replica.context().views.current().is_box_office(self.geo.local_node_id())
     }

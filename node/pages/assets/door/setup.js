@@ -70,7 +70,7 @@ export class Setup {
       make("div", { class: "door-search" },
         field(t("door-setup-code"), { name: "code", required: true, autocomplete: "off", autocapitalize: "off", spellcheck: "false" }),
         make("button", { class: "button quiet" }, t("door-setup-go"))));
-    const ways = office ? [this.#clerk(office), device] : [device];
+    const ways = [office ? this.#clerk(office) : this.#localOffices(), device];
     if (ended === "scanner") ways.reverse();
     if (document.body.dataset.signedIn === "true") ways.unshift(this.#offices());
     else ways.push(make("p", {}, make("a", { href: "/sign-in?then=/door" }, t("door-with-account"))));
@@ -78,6 +78,19 @@ export class Setup {
       make("div", {}, make("p", { class: "door-brand" }, "Marquee"), make("h1", {}, t("door-title"))),
       this.problem, ...stranded(this.#store), ...ways, languages()));
     listenToWedge(SETUP_CODE, onCode);
+  }
+
+  /** On a box office node, offers the clerk's sign-in for each of its venues. Elsewhere it stays hidden. */
+  #localOffices() {
+    const forms = make("div", { class: "stack", hidden: true });
+    if (document.body.dataset.boxOffice !== "true") return forms;
+    new Line({}).ask("/v1/local-offices").then(({ items }) => {
+      const offices = items.filter((office) => !office.branch);
+      const links = offices.map(({ id, venue }) => make("a", { class: "button quiet", href: `/door?office=${id}` }, venue.name));
+      forms.append(offices.length === 1 ? this.#clerk(offices[0].id) : make("div", { class: "card stack-s" }, make("h2", {}, t("door-venues")), ...links));
+      forms.hidden = offices.length === 0;
+    }, (error) => this.problem.append(explained(error)));
+    return forms;
   }
 
   /** @param {string} office */

@@ -22,7 +22,7 @@ export function branches(office, changed) {
     };
     const listed = (await read(path)).items.map((/** @type {Branch} */ branch) => make("div", { class: "stack-s office-part", "data-testid": "branch" },
       make("div", { class: "row-between" }, make("h3", {}, branch.name), row(
-        make("a", { class: "small", href: `/till?office=${branch.id}` }, t("office-to-till")),
+        make("a", { class: "small", href: `${branch.staff_url ?? ""}/till?office=${branch.id}` }, t("office-to-till")),
         button(t("office-change"), () => edit(save, branch)))),
       aside(branch.limit !== null && `${t("office-limit")}: ${branch.limit}`, ...ruleWords(branch)),
       branch.node ? aside(t("office-at-node", { node: branch.node })) : null,

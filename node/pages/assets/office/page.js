@@ -7,6 +7,7 @@ import { branches } from "./branches.js";
 import { nextDate } from "./next-date.js";
 import { doorCount, doorRules } from "./doors.js";
 import { venueMembers } from "./members.js";
+import { boxOfficeNode } from "./node.js";
 import { performanceList } from "./section.js";
 
 /** @import { Office, Performance } from "./shapes.js" */
@@ -18,6 +19,7 @@ const dates = [...(performanceList?.options ?? [])].map(({ value, dataset: { sta
 });
 
 await learn("office-");
+document.getElementById("box-office-node")?.append(boxOfficeNode(office));
 venueMembers(office.id, "clerk");
 venueMembers(office.id, "scanner");
 doorRules(office, undefined, showPerformance);

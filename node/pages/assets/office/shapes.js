@@ -37,6 +37,18 @@
  * @property {boolean} has_terminal
  * @property {number[]} unprinted
  * @property {string[]} troubles
+ * @property {?string} [offline_node]
+ * @property {?string} [staff_url]
+ */
+
+/**
+ * @typedef {object} BoxOfficeNode
+ * @property {string} state
+ * @property {string} assignment
+ * @property {boolean} is_connected
+ * @property {boolean} may_switch_off
+ * @property {?number} rows_copied
+ * @property {?{is_opening: boolean, is_complete: boolean, seconds: number, ended_at: string}} last_switch
  */
 
 /**
@@ -118,7 +130,7 @@
 /** @typedef {{isExchange?: boolean, refusal?: string, online_refund?: number, gift_cards?: number, refund_tender: ?string, ticket_prices: number[], items: Item[], tax: Tax[]} & Record<"amount" | "credit" | "cash" | "card" | "rounding", number>} Quote */
 /** @typedef {{percent: number, rows?: string, section?: string}} Share */
 /** @typedef {{share: Share, days_ahead?: number, back_minutes_before?: number}} StandingRule */
-/** @typedef {{id: string, name: string, node: ?string, limit: ?number, rule: ?StandingRule}} Branch */
+/** @typedef {{id: string, name: string, node: ?string, staff_url?: ?string, limit: ?number, rule: ?StandingRule}} Branch */
 
 /**
  * A seat, or one place in an area, as pages choose it.

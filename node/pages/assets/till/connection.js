@@ -6,7 +6,7 @@
  */
 
 import { Refused } from "../api.js";
-import { dialog, readFirst } from "../office/forms.js";
+import { dialog, explain, readFirst } from "../office/forms.js";
 import { language, t } from "../texts.js";
 
 /** @typedef {{path: string, body: object, key: string, by: string, at: number}} Unanswered */
@@ -43,6 +43,13 @@ export function requestKey() {
   return crypto.getRandomValues(new Uint32Array(4)).join("-");
 }
 
+/** Explains a failed request. A box office node that responds with 503 is running, but cannot reach the venue's region. @param {Refused} error */
+export function unreachable(error) {
+  if (!document.body.dataset.boxOffice) return t("till-no-internet");
+  if (error.status === 503 && error.code !== "clock-unconfirmed") return t("till-closed-offline");
+  return explain(error);
+}
+
 export class Connection {
   /** The form token of the browser's account. */
   #csrf = "";
@@ -72,6 +79,11 @@ export class Connection {
   forgetKey() {
     this.key = null;
     keep(`key.${this.office}`, null);
+  }
+
+  /** Lists the offices of this box office node. It needs no sign-in and no internet. */
+  async localOffices() {
+    return (await (await this.#fetch("GET", "/v1/local-offices", undefined, {}, "omit")).json()).items;
   }
 
   /** @param {string} path */

@@ -9,7 +9,7 @@ import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { BasketPanel } from "./basket-panel.js";
 import { Basket } from "./basket.js";
-import { kept } from "./connection.js";
+import { kept, unreachable } from "./connection.js";
 import { opening, showClosing } from "./drawer.js";
 import { listenToKeys } from "./keys.js";
 import { menu } from "./menu.js";
@@ -37,6 +37,7 @@ export class Counter {
     this.panel = new BasketPanel(this);
     this.troubles = make("div", { class: "stack-s till-troubles", role: "status", "data-testid": "troubles" });
     this.notices = faults();
+    this.connectivity = make("span", { "data-testid": "connectivity" });
     this.desk = make("div");
     this.find = button(t("till-find"), () => this.search(({ findBookings }) => findBookings(this)), { key: "S" });
   }
@@ -52,6 +53,7 @@ export class Counter {
     const bar = make("div", { class: "till-bar" },
       make("h1", {}, t("till-number", { number: state.number })),
       aside(office.venue.name, office.branch, office.duty === "clerk" && office.you),
+      this.connectivity,
       make("div", { class: "row" }, this.find, button(t("till-receipts"), () => listReceipts(this), { key: "J" }), button(t("till-menu"), () => menu(this), { key: "M" })));
     const { testMode } = document.body.dataset;
     const testNotice = testMode ? [make("p", { class: "test-mode", "data-testid": "sandbox-notice" }, testMode)] : [];
@@ -134,6 +136,9 @@ export class Counter {
   }
 
   #showTill() {
+    const { sellsOffline } = this.till;
+    this.connectivity.className = sellsOffline ? "tag good" : "tag";
+    this.connectivity.textContent = sellsOffline ? t("office-sells-offline") : t("office-needs-internet");
     const troubles = this.#troubles();
     // What has not changed is not read out again, and keeps the focus.
     if (troubles.map((trouble) => trouble.textContent).join("") !== this.troubles.textContent) this.troubles.replaceChildren(...troubles);
@@ -150,7 +155,7 @@ export class Counter {
 
   #troubles() {
     const { till } = this;
-    if (!till.isReachable) return [notice("bad", t("office-refused-offline"))];
+    if (till.failure) return [notice("bad", unreachable(till.failure))];
     const { troubles, unpaid, unprinted } = till.state;
     const isPrinterDown = troubles.some((trouble) => !["drawer_stuck", "signer_silent"].includes(trouble));
     const queue = [...till.missed, ...(isPrinterDown ? unprinted : [])].filter((number) => unpaid.every((receipt) => receipt.number !== number));
@@ -159,9 +164,20 @@ export class Counter {
       button(t("till-card-settle"), () => settleCard(this, receipt, false)));
     const printHere = () => button(t("till-print-here", { number: queue[0] }), () => till.printInstead(queue[0]));
     return [
+      ...this.#boxOfficeNotices(),
       ...troubles.map((trouble) => notice("warn", texts.word("till-trouble", trouble.replaceAll("_", "-")))),
       ...(queue.length > 0 ? [notice("warn", t("till-unprinted", { count: queue.length }), printHere())] : []),
       ...unpaid.map(card),
     ];
+  }
+
+  /** Explains why a till that has a box office node needs the internet, or why that node must stay on. */
+  #boxOfficeNotices() {
+    const { office, state, sellsOffline } = this.till;
+    const { boxOffice, hasDevices } = document.body.dataset;
+    if (!state.staff_url) return [];
+    if (sellsOffline) return state.session || office.branch ? [] : [notice("", t("till-keep-on"))];
+    if (!boxOffice) return [notice("warn", t("till-through-shop"), make("a", { href: `${state.staff_url}/till?office=${office.id}` }, t("till-to-box-office")))];
+    return [notice("warn", hasDevices === undefined ? t("till-not-open") : `${t("till-not-open")} ${t("till-devices-wait")}`)];
   }
 }

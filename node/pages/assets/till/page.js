@@ -30,10 +30,11 @@ async function begin() {
 }
 
 async function chooseOffice() {
-  const offices = (await allPages(connection.read, "/v1/offices")).flatMap((page) => page.items);
+  const local = document.body.dataset.boxOffice ? await connection.localOffices() : [];
+  const offices = local.length > 0 ? local : (await allPages(connection.read, "/v1/offices")).flatMap((page) => page.items);
   const address = ({ id }) => `/till?${new URLSearchParams({ ...Object.fromEntries(new URLSearchParams(location.search)), office: id })}`;
   if (offices.length === 1) return location.replace(address(offices[0]));
-  const listed = offices.map((office) => entry(make("a", { href: address(office) }, office.venue.name), [office.venue.city]));
+  const listed = offices.map((office) => entry(make("a", { href: address(office) }, office.venue.name), [office.branch ?? office.venue.city]));
   show(t("till-which-office"), lines(listed, t("till-not-enrolled")));
 }
 

@@ -15,7 +15,8 @@ export class Till {
   #looks = 0;
   /** @type {?HTMLIFrameElement} */
   #frame = null;
-  isReachable = true;
+  /** The reason why the last poll failed. @type {?Refused} */
+  failure = null;
   onChange = () => {};
 
   /** @param {import("./connection.js").Connection} connection @param {Office} office @param {TillState} state */
@@ -29,6 +30,11 @@ export class Till {
   /** Receipts that this browser was to print, and could not fetch. @returns {number[]} */
   get missed() {
     return kept(`missed.${this.state.id}`) ?? [];
+  }
+
+  /** Whether this page came from the box office node that sells for the till. */
+  get sellsOffline() {
+    return Boolean(this.state.offline_node) && this.state.offline_node === document.body.dataset.boxOffice;
   }
 
   /** Whether a booking's card has yet to pay at this till. @param {string} booking its id */
@@ -53,13 +59,14 @@ export class Till {
     try {
       const state = await this.connection.read(this.path);
       if (look !== this.#looks) return;
-      [this.state, this.isReachable] = [state, true];
+      this.state = state;
+      this.failure = null;
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       // The page begins with signing in, and says why.
       if ([401, 403].includes(error.status)) return location.reload();
       if (look !== this.#looks) return;
-      this.isReachable = false;
+      this.failure = error;
     }
     this.onChange();
   }

@@ -3,12 +3,12 @@
 use jiff::tz::TimeZone;
 use marquee_http::accounts::second_factor::notice_title_key;
 use marquee_http::messaging::notification_text::describe_device;
-use marquee_ledger::OrganizationId;
+use marquee_ledger::{OrganizationId, VenueId};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
 use marquee_services::organizations::owner_notices::OwnerNotice;
 use marquee_services::organizations::record_or_implicit;
 use marquee_state::accounts::UserAgent;
-use marquee_state::messages::{HostNotice, Message, MessageSubject};
+use marquee_state::messages::{BoxOfficeNotice, HostNotice, Message, MessageSubject};
 use marquee_state::organizations::OrganizationStatus;
 use marquee_state::organizations::command::INVITATION_LIFETIME_MS;
 use marquee_texts::Texts;
@@ -158,6 +158,22 @@ impl MessageComposer {
             self.compose_owner_email(texts, id, notice.name(), "host-review", "/organizer/host-name");
         content.facts.push(host.to_owned().into());
         content
+    }
+
+    /// Returns `None` if the venue was deleted.
+    pub(crate) fn compose_box_office_notice(
+        &self,
+        texts: Texts,
+        venue: VenueId,
+        notice: BoxOfficeNotice,
+    ) -> Option<EmailContent> {
+        let venue = self.0.replica.catalog_cache().read().venue_by_number(venue.partition()).cloned()?;
+        let owner = OrganizationId::from_owner(venue.stamp.owner);
+        let path = format!("/organizer/venues/{}/office", venue.id);
+        let mut content = self.compose_owner_email(texts, owner, notice.name(), "office-title", &path);
+        content.subject = format!("{}: {}", venue.facts.name, content.subject);
+        content.facts.push(venue.facts.name.clone().into());
+        Some(content)
     }
 
     pub(crate) fn compose_payout_confirmation(&self, texts: Texts, id: OrganizationId) -> EmailContent {

@@ -239,6 +239,9 @@ impl MessageComposer {
             ExtendedSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))
             }
+            ExtendedSubject::BoxOffice(venue, notice) => {
+                self.compose_box_office_notice(texts, *venue, *notice)
+            }
             _ => return Err(Problem::unexpected(&draft.about)),
         };
         content.map(|content| self.render_email(draft.id, &draft.to, content, Vec::new())).transpose()

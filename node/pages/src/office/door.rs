@@ -20,11 +20,13 @@ const PERMISSIONS_POLICY: HeaderValue =
 #[template(path = "door.html")]
 struct ScannerPage {
     frame: PageLayout,
+    is_box_office: bool,
 }
 
 pub(crate) async fn show_scanner(page_context: PageContext) -> Result<Response, Problem> {
+    let frame = page_context.layout(NavItem::Elsewhere);
     let mut response =
-        page_context.render(&ScannerPage { frame: page_context.layout(NavItem::Elsewhere) })?;
+        page_context.render(&ScannerPage { frame, is_box_office: page_context.app.is_box_office() })?;
     response.headers_mut().insert("permissions-policy", PERMISSIONS_POLICY);
     Ok(response)
 }

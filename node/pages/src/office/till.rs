@@ -20,6 +20,10 @@ struct TillPage {
     texts: Texts,
     site_name: String,
     is_test_mode: bool,
+    /// This node's id, if it is a box office.
+    box_office: Option<String>,
+    /// Whether this node has a printer, card terminal or signer, which work only while it sells.
+    has_devices: bool,
     assets: &'static str,
     modules: Vec<&'static str>,
     sheets: [&'static str; 5],
@@ -40,6 +44,8 @@ pub(crate) async fn show_till(
         texts: Texts::for_language(language),
         site_name: Branding::for_site(&app.selling).name,
         is_test_mode: app.is_test_mode(),
+        box_office: app.is_box_office().then(|| app.geo.local_node_id().to_string()),
+        has_devices: !app.settings.tills.is_empty(),
         assets: assets::url_prefix(),
         modules: assets::modules_to_preload("till/page.js"),
         sheets: [

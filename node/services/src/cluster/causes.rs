@@ -73,6 +73,9 @@ impl ClusterStatusBody {
         });
         match finding.code.as_str() {
             "node-down" => node_has("solo-away") || self.missing_voters().contains(node),
+            "solo-away" => node_has("box-office-offline"),
+            // A node without a quorum may be the one that is cut off.
+            "box-office-offline" | "box-office-not-open" => self.lost_quorum().is_some(),
             "no-home" | "too-few-replicas" | "replica-lags" => is_group_lost,
             "home-silent" | "news-old" => {
                 is_group_lost

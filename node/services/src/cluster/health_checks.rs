@@ -42,7 +42,10 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
     match code {
         "no-home" => (CRITICAL, "advice-start-node"),
         "no-quorum" => (CRITICAL, "advice-recover"),
-        "solo-away" => (CRITICAL, "advice-box-office"),
+        "solo-away" | "box-office-offline" => (CRITICAL, "advice-box-office"),
+        "box-office-not-open" => (NOTICE, "advice-box-office-not-open"),
+        "box-office-off" => (NOTICE, "advice-box-office-off"),
+        "assignment-suspended" => (NOTICE, "advice-assign-again"),
         "venue-frozen" => (CRITICAL, "advice-frozen-venue"),
         "move-waiting" => (NOTICE, "advice-waiting-move"),
         "move-cancel-pending" => (NOTICE, "advice-pending-cancellation"),

@@ -1,6 +1,7 @@
 //! The cluster's status and health, for operators.
 
 mod alerts;
+mod box_offices;
 mod causes;
 mod conditions;
 mod extended_conditions;

@@ -28,7 +28,7 @@ use super::status_types::{
     ClusterStatusBody, FeedPositionBody, GroupStatusBody, HealthFinding, NetworkCounters, NodeStatusBody,
     ReplicaStatusBody, TakeoverBody, VenuePlacementBody,
 };
-use super::{CLOCK_OFFSET_GOSSIP_KEY, health_checks};
+use super::{CLOCK_OFFSET_GOSSIP_KEY, box_offices, health_checks};
 use crate::timestamps::format_timestamp;
 use crate::{NodeServices, Problem, RequestContext};
 
@@ -99,6 +99,7 @@ pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usi
     let problems = placement_problems(services, &cluster.groups).await;
     findings.extend(problems.iter().map(health_checks::placement_finding));
     findings.extend(services.health().findings(services, &cluster));
+    box_offices::check_box_offices(services, &view, &cluster, &mut findings);
     complete_findings(services, &cluster, &mut findings);
     (cluster.notices, cluster.findings) =
         findings.into_iter().partition::<Vec<_>, _>(|finding| finding.severity == health_checks::NOTICE);

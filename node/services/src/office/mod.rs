@@ -16,6 +16,7 @@ pub mod distributor_report;
 pub mod door;
 pub mod member_notices;
 pub mod members;
+pub mod nodes;
 pub mod old_barcodes;
 pub mod phone_orders;
 pub mod printer;

@@ -139,7 +139,7 @@ impl OwnerNotice {
 
 /// E-mails each owner once per `cause`. A failure is retried in the background, as is a notice during an upgrade.
 #[compile_once]
-pub(super) async fn notify_owners(
+pub(crate) async fn notify_owners(
     node: &dyn NodeServices,
     organization: OrganizationId,
     about: ExtendedSubject,

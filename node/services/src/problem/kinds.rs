@@ -364,6 +364,14 @@ kinds! {
         "Count the drawer and open the till.";
     TILL_OPEN = 409 "till-open", "The till is already open",
         "Continue its session, or close it first.";
+    TILLS_STILL_OPEN = 409 "tills-still-open", "A till of the venue is still open",
+        "Close every till, and then close the box office.";
+    VENUE_UNASSIGNED = 409 "venue-unassigned", "The venue is not assigned to a box office",
+        "Ask an operator to assign the venue, or to resume its suspended assignment.";
+    BOX_OFFICE_OFFLINE = 409 "box-office-offline", "The box office node is offline",
+        "Switch its computer on and connect it to the internet, and then close the box office.";
+    BOX_OFFICE_BUSY = 409 "box-office-busy", "The box office cannot close now",
+        "Try again once it has opened, or once the venue's waiting room is empty.";
     OTHER_AMOUNT = 409 "other-amount", "The amount due differs from the expected amount",
         "Collect the amount in \"due\", and send the transaction again.";
     DRAWER_SHORT = 409 "drawer-short", "Not enough cash in the drawer",

@@ -3,6 +3,7 @@
 //! `init`, `join` and `recover` without `--lost` work on the data directory of a stopped node, and `drill chaos` starts its
 //! own nodes. The other commands call the operator API of any running node.
 
+mod assignments;
 pub(super) mod bootstrap;
 mod box_office_status;
 mod changes;
@@ -308,6 +309,38 @@ pub(super) enum ClusterCommand {
         #[command(flatten)]
         change: ChangeArgs,
     },
+    /// Assign a venue to a box office, so that it sells offline there while the box office is open.
+    ///
+    /// The venue moves to the box office when a till opens, three hours before a performance, or when a manager opens it.
+    /// It returns when a manager closes it. A move, promotion, restore or removal suspends this until you assign the venue
+    /// again.
+    #[command(
+        after_help = "Example:\n  marquee cluster assign \"Globe Theatre\" --to box-office-1 --staff-url https://door.example.com"
+    )]
+    Assign {
+        /// Venue number, id or unique name. Omit it to set only the staff URL, as for a box office that runs a branch.
+        #[arg(required_unless_present = "staff_url")]
+        venue: Option<String>,
+        /// Id or name of the box office.
+        #[arg(long, value_name = "NODE")]
+        to: String,
+        /// The URL at which the venue's staff reach the box office. Required for its first venue.
+        #[arg(long, value_name = "URL")]
+        staff_url: Option<String>,
+        #[command(flatten)]
+        asking: ConnectionArgs,
+    },
+    /// End a venue's assignment. The venue stays where it is.
+    #[command(after_help = "Example:\n  marquee cluster unassign \"Globe Theatre\"")]
+    Unassign {
+        /// Venue number, id or unique name.
+        venue: String,
+        #[command(flatten)]
+        asking: ConnectionArgs,
+    },
+    /// List the venues that are assigned to box offices, and whether those are open.
+    #[command(after_help = "Example:\n  marquee cluster assignments")]
+    Assignments(ConnectionArgs),
     /// Take over one or all venues of a box office that is lost or offline.
     ///
     /// Another node continues selling from its replica. Sales that had not reached that replica are merged
@@ -557,6 +590,11 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
                 venue_move::move_venues(client, &venues, &to, accept_loss, plan, asking.json).await
             })
         }
+        ClusterCommand::Assign { venue, to, staff_url, asking } => {
+            assignments::assign(&asking, venue.as_deref(), &to, staff_url.as_deref())
+        }
+        ClusterCommand::Unassign { venue, asking } => assignments::unassign(&asking, &venue),
+        ClusterCommand::Assignments(asking) => assignments::list(&asking),
         ClusterCommand::Promote { of, to, accept_loss, change: ChangeArgs { plan, asking } } => {
             with_client(&asking, async |client| {
                 let asked = takeover::PromoteArgs { of: of.clone(), to: to.clone(), accept_loss, plan };

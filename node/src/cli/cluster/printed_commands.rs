@@ -3,9 +3,10 @@
 use super::ConnectionArgs;
 
 /// The commands that run on the same machine and with the same credentials as the command that prints them.
-const COMPLETED_COMMANDS: [&str; 11] = [
+const COMPLETED_COMMANDS: [&str; 13] = [
     "marquee payments list",
     "marquee payments reconcile",
+    "marquee cluster assign",
     "marquee cluster conflicts",
     "marquee cluster edge-credential",
     "marquee cluster move",
@@ -15,6 +16,7 @@ const COMPLETED_COMMANDS: [&str; 11] = [
     "marquee cluster reopen-sales",
     "marquee cluster status",
     "marquee cluster token",
+    "marquee cluster unassign",
 ];
 
 /// The connection options of the running command, quoted for a shell. They never include a password or token.

@@ -1,6 +1,7 @@
 //! The box office API.
 
 mod account_deletion;
+mod assignments;
 mod baskets;
 mod branches;
 mod contacts;

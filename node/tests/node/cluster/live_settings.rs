@@ -18,7 +18,7 @@ use crate::fixtures::test_cluster::with_timeout;
 use crate::messaging::transactional_email::wait_for_email;
 use crate::web::pages::body_text;
 
-pub(super) async fn wait_until(what: &str, is_done: impl Fn() -> bool) {
+pub(crate) async fn wait_until(what: &str, is_done: impl Fn() -> bool) {
     let poll = async {
         while !is_done() {
             tokio::time::sleep(Duration::from_millis(5)).await;

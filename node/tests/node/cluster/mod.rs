@@ -9,7 +9,7 @@ mod edge_nodes;
 mod extended_commands;
 mod interrupted_moves;
 mod key_rotation;
-mod live_settings;
+pub(crate) mod live_settings;
 mod multi_node;
 mod operator_alerts;
 mod peer_names;

@@ -26,6 +26,7 @@ use super::dashboard::{UpcomingPerformanceRow, performance_row};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::reports::analytics::current_day;
+use crate::organizer::venues::box_office::StaffLinks;
 
 /// How long the dashboard waits for a query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
@@ -40,7 +41,7 @@ pub(in crate::organizer) struct TodayRow {
     /// `None` if it is unknown, or hidden from the member.
     pub(in crate::organizer) admitted: Option<String>,
     /// The venue's box office, if the member may work there.
-    pub(in crate::organizer) office: Option<OfficeId>,
+    pub(in crate::organizer) office: Option<StaffLinks>,
 }
 
 /// Sales after refunds in one period.
@@ -107,7 +108,7 @@ pub(in crate::organizer) async fn list_performances(
             line: performance_row(organizer, performance, counts),
             office: organizer
                 .is_allowed(Permission::ManageBoxOffice, Resource::Venue(performance.venue))
-                .then(|| OfficeId::for_venue(performance.venue.partition())),
+                .then(|| StaffLinks::new(app, performance.venue)),
             admitted: admitted
                 .get(&performance.id)
                 .map(|&count| organizer.localizer.count("dashboard-admitted", count.into())),

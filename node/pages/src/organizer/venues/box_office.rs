@@ -37,8 +37,27 @@ struct BoxOfficesPage {
     next: Option<String>,
 }
 
+/// The links to a venue's tills and doors.
+pub(in crate::organizer) struct StaffLinks {
+    pub(in crate::organizer) office: OfficeId,
+    /// The URL of the venue's box office node, or empty if the links stay in the shop.
+    pub(in crate::organizer) base_url: String,
+    pub(in crate::organizer) sells_offline: bool,
+}
+
+impl StaffLinks {
+    pub(in crate::organizer) fn new(app: &App, venue: VenueId) -> Self {
+        let office = OfficeId::for_venue(venue.partition());
+        Self {
+            office,
+            base_url: app.staff_url(office).unwrap_or_default(),
+            sells_offline: app.offline_node(office).is_some(),
+        }
+    }
+}
+
 struct OfficeRow {
-    office: OfficeId,
+    links: StaffLinks,
     venue: VenueId,
     name: String,
     street_address: String,
@@ -48,7 +67,7 @@ struct OfficeRow {
 #[template(path = "organizer/office.html")]
 struct BoxOfficePage {
     frame: PageLayout,
-    office: OfficeId,
+    links: StaffLinks,
     venue_id: VenueId,
     venue: String,
     time_zone: String,
@@ -93,7 +112,7 @@ pub(in crate::organizer) async fn list_box_offices(
     let mut rows: Vec<OfficeRow> = {
         let catalog = organizer.page_context.app.replica.catalog_cache().read();
         let rows = organizer.grant.venues(&catalog).map(|venue| OfficeRow {
-            office: OfficeId::for_venue(venue.id.partition()),
+            links: StaffLinks::new(&organizer.page_context.app, venue.id),
             venue: venue.id,
             name: venue.facts.name.clone(),
             street_address: format_street_address(&venue.facts),
@@ -139,7 +158,7 @@ pub(in crate::organizer) async fn show_box_office(
     };
     organizer.page_context.render(&BoxOfficePage {
         frame: organizer.page_context.layout(NavItem::Organize),
-        office,
+        links: StaffLinks::new(&organizer.page_context.app, id),
         venue_id: id,
         venue: venue.facts.name.clone(),
         time_zone: venue.facts.time_zone.clone(),

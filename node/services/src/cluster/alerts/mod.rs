@@ -5,6 +5,7 @@
 //! has announced a problem also announces its end.
 
 mod emails;
+mod owners;
 mod tracker;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +25,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use self::emails::AlertQueue;
+use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
 use super::{ExtendedCondition, ExtendedConditionKind, collect_cluster_status};
 use crate::NodeServices;
@@ -100,6 +102,7 @@ impl AlertState {
         let causes = if is_sender { status.causes() } else { Vec::new() };
         let delay_ms = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
         for announcement in self.problems.update(&status, &causes, delay_ms, now_ms) {
+            notify_venue_owners(services, &announcement).await;
             self.queue.push(announcement, &operators);
         }
         self.queue.send(&mailer, &operators, &status, services.public_url(), now_ms).await;

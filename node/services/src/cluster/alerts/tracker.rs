@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::box_offices::{NOT_OPEN, SWITCHED_OFF};
 use crate::cluster::health_checks::NOTICE;
 use crate::cluster::status_types::{ClusterStatusBody, HealthFinding};
 
 /// A box office may be switched off over a long weekend.
 const BOX_OFFICE_DELAY_MS: u64 = 72 * 3_600_000;
+/// An opening is overdue after this many times the usual delay. It takes minutes, and the computer may be switched on late.
+const OVERDUE_FACTOR: u64 = 6;
 /// A problem that is announced again within this time of its end is flapping. It then ends only after this long an
 /// absence.
 const FLAPPING_MS: u64 = 3_600_000;
@@ -42,9 +45,9 @@ pub(super) enum Announcement {
 /// Identifies a problem, regardless of the details that change while it lasts.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct ProblemKey {
-    code: String,
+    pub(super) code: String,
     node: Option<String>,
-    venue: Option<u32>,
+    pub(super) venue: Option<u32>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,7 +85,11 @@ impl ProblemTracker {
             let key = ProblemKey::of(cause);
             let is_box_office =
                 key.code == "node-down" && key.node.as_deref().is_some_and(|node| status.is_box_office(node));
-            let delay_ms = if is_box_office { delay_ms.max(BOX_OFFICE_DELAY_MS) } else { delay_ms };
+            let delay_ms = match key.code.as_str() {
+                NOT_OPEN => delay_ms.saturating_mul(OVERDUE_FACTOR),
+                _ if is_box_office => delay_ms.max(BOX_OFFICE_DELAY_MS),
+                _ => delay_ms,
+            };
             let is_flapping = self.ended_ms.contains_key(&key);
             let new = OpenProblem { since_ms: now_ms, is_box_office, ..OpenProblem::default() };
             let problem = self.open.entry(key.clone()).or_insert(new);
@@ -115,13 +122,14 @@ impl ProblemTracker {
 
 /// Returns whether operators are e-mailed about a finding.
 pub(super) fn is_announced(finding: &HealthFinding) -> bool {
-    finding.severity != NOTICE || matches!(finding.code.as_str(), "disk-filling" | "node-replaced")
+    finding.severity != NOTICE
+        || matches!(finding.code.as_str(), "disk-filling" | "node-replaced" | NOT_OPEN | SWITCHED_OFF)
 }
 
 impl ProblemKey {
     pub(super) fn of(finding: &HealthFinding) -> Self {
         let (code, node) = match finding.code.as_str() {
-            "node-replaced" | "solo-away" => ("node-down", finding.node.clone()),
+            "node-replaced" | "solo-away" | SWITCHED_OFF => ("node-down", finding.node.clone()),
             // Any node that happens to lead a group reports these.
             code @ ("gateway-down" | "gateway-slow" | "payments-rejected" | "email-down"
             | "repair-blocked" | "news-old" | "commits-stalled") => (code, None),
