@@ -331,7 +331,8 @@ impl AdminClient {
         Some(())
     }
 
-    async fn build_venue(&mut self, group: GroupId) -> Option<()> {
+    /// Creates a venue with two performances for customers, and returns its number.
+    pub(super) async fn build_venue(&mut self, group: GroupId) -> Option<u32> {
         let number = self.place_venue(group).await?;
         let hall = HallId::from_parts(START_MS, number, 1);
         let plain = PerformanceSpec {
@@ -350,7 +351,7 @@ impl AdminClient {
             self.open_performance(hall, version, &show).await?;
             self.visitor.public.auditor.record_on_sale(show);
         }
-        Some(())
+        Some(number)
     }
 
     /// Creates a venue in a group and returns its number.

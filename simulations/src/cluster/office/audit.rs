@@ -43,6 +43,19 @@ pub(super) fn check_ledgers(world: &mut World, houses: [VenueWithBranch; 2], boo
     audit.wrong.into_iter().for_each(|what| world.auditor.record_violation(what));
 }
 
+/// Checks only the sales of a venue's tills.
+pub(super) fn check_sales(world: &World, house: VenueWithBranch, books: &mut OfficeRecords) {
+    let leaders = world.leaders();
+    let owner = world.directory_view().and_then(|view| leaders.get(&view.group_of_venue(house.venue())));
+    let mut audit = OfficeAudit { books, wrong: Vec::new() };
+    if owner
+        .is_none_or(|owner| read_ledger(&owner.replica, |ledger| audit.check_orders(ledger, house)).is_err())
+    {
+        audit.wrong.push(format!("venue {} cannot be audited", house.venue()));
+    }
+    audit.wrong.into_iter().for_each(|what| world.auditor.record_violation(what));
+}
+
 /// Checks the records of the after-sales workloads, which ran at the venue of `house`.
 pub(super) fn check_after_sales(world: &World, house: VenueWithBranch, finished: &[Records]) {
     let (leaders, gateway) = (world.leaders(), world.gateway.totals_by_order());

@@ -14,6 +14,7 @@
 //! | `after_sales` | An optional workload of refunds, disputes and debts, with its own audit |
 //! | `allotment_crashes` | Crashes targeted at each step of an allotment |
 //! | `scripts` | Fixed sequences instead of random staff and faults |
+//! | `switches` | The script that opens and closes an assigned box office |
 //! | `records` | The record of responses to staff |
 //! | `cleanup` | The operator's cleanup: recalls and conflict verdicts |
 //! | `audit` | Checks of the recorded responses against the ledgers |
@@ -27,6 +28,7 @@ mod records;
 pub mod routing;
 pub(super) mod scripts;
 pub(super) mod staff;
+pub(super) mod switches;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -152,8 +154,8 @@ pub(super) fn run_scenario(world: &mut World, seed: u64, scenario: Scenario) -> 
     Some(())
 }
 
-/// Sets up the cluster and both venues. The box office's own venue is first in the result.
-fn set_up_cluster(world: &mut World) -> Option<[VenueWithBranch; 2]> {
+/// Starts the regional nodes and the box office.
+fn join_nodes(world: &mut World) -> Option<()> {
     world.add_node(NodeId(1));
     let mut director = world.new_admin_client();
     world.wait_for(async move {
@@ -162,7 +164,12 @@ fn set_up_cluster(world: &mut World) -> Option<[VenueWithBranch; 2]> {
         director.visitor.public.stage.mark_idle(&director.visitor.name);
         Some(())
     })?;
-    world.wait_until_ready()?;
+    world.wait_until_ready()
+}
+
+/// Sets up the cluster and both venues. The box office's own venue is first in the result.
+fn set_up_cluster(world: &mut World) -> Option<[VenueWithBranch; 2]> {
+    join_nodes(world)?;
     let mut director = world.new_admin_client();
     world.wait_for(async move {
         let houses = [

@@ -62,7 +62,7 @@ impl Staff {
         !self.visitor.public.stage.is_closing()
     }
 
-    async fn sell_or_refund(&mut self, till: TillId) -> Option<()> {
+    pub(super) async fn sell_or_refund(&mut self, till: TillId) -> Option<()> {
         let dice = &mut self.visitor.dice;
         let order = dice.chance(250).then(|| self.books.lock().begin_return(till, dice)).flatten();
         let seats = (order.is_none() || dice.chance(300)).then(|| self.random_seats());

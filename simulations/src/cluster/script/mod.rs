@@ -88,6 +88,7 @@ impl Script {
         "rejected-debt": office::scripts::refund_an_unknown_performance => [],
         "member-creators": office::scripts::enroll_during_move => [],
         "pending-cancellation": office::scripts::cancel_move_from_offline_office => [],
+        "box-office-switches": office::switches::cut_at_every_step => [],
         "commerce": commerce::reach_every_outcome => [],
         "imports": commerce::import_orders => [],
         "conversion": commerce::convert_purchases => [],
