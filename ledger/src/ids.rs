@@ -119,7 +119,9 @@ macro_rules! id {
                 if deserializer.is_human_readable() {
                     deserializer.deserialize_str(TextIdVisitor(Self::PREFIX)).map(Self)
                 } else {
-                    deserializer.deserialize_bytes(BinaryIdVisitor).map(Self)
+                    let id = deserializer.deserialize_bytes(BinaryIdVisitor)?;
+                    crate::migration::observe_decoded_id(Self::PREFIX, id);
+                    Ok(Self(id))
                 }
             }
         }

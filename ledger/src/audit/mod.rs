@@ -33,6 +33,7 @@ mod packages;
 mod promo_codes;
 mod purchases;
 mod sales_totals;
+mod scope;
 mod seat_ownership;
 mod stock;
 mod waitlists;
@@ -41,11 +42,13 @@ use std::collections::BTreeMap;
 
 pub use incremental::IncrementalCheck;
 use redb::ReadTransaction;
+use scope::Scope;
 
 #[doc(hidden)]
 pub use crate::compat::audit::*;
 use crate::error::FatalError;
 use crate::journal::ChainLink;
+use crate::read::Reader;
 use crate::record;
 use crate::tables::TableNames;
 
@@ -102,10 +105,25 @@ pub fn audit(
     let names = TableNames::new(namespace);
     let mut findings = Findings { report: Report::default(), progress };
     hash_chain::check(state, &names, &mut findings)?;
-    seat_ownership::check(state, &names, &mut findings)?;
-    offices::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
-    accounting::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
-    gift_cards::check(&crate::read::Reader::open(state, namespace)?, &mut findings)?;
+    let scope = Scope { state, names: &names, arriving: None };
+    seat_ownership::check(scope, &mut findings)?;
+    let ledger = Reader::open(state, namespace)?;
+    offices::check(&ledger, scope, &mut findings)?;
+    accounting::check(&ledger, &mut findings)?;
+    gift_cards::check(&ledger, &mut findings)?;
+    Ok(findings.report)
+}
+
+/// Audits the rows that a migration has brought, as if the group already sold the venue. It reads only that venue's
+/// orders. The hash chain and the sums of the books are left out, because no command fails on them.
+///
+/// # Errors
+/// Fails on a storage error.
+pub fn audit_arriving_venue(ledger: &Reader<'_>, venue: u32) -> Result<Report, FatalError> {
+    let mut findings = Findings { report: Report::default(), progress: &mut |_progress| {} };
+    let scope = Scope { state: ledger.state, names: &ledger.names, arriving: Some(venue) };
+    seat_ownership::check(scope, &mut findings)?;
+    offices::check(ledger, scope, &mut findings)?;
     Ok(findings.report)
 }
 

@@ -1,8 +1,6 @@
 //! Verifies the till, door and allotment invariants listed in [`office`](crate::office).
 
-use redb::ReadableTable;
-
-use super::{Findings, documents, imported_orders, packages, stock, waitlists};
+use super::{Findings, Scope, documents, imported_orders, packages, stock, waitlists};
 use crate::documents::{Document, OrderDocuments};
 use crate::error::FatalError;
 use crate::ids::{AllotmentId, OfficeId, OrderId, PerformanceId, TillId};
@@ -19,9 +17,13 @@ use crate::stock::Stock;
 use crate::tables::{self, KillRecord, split_pair};
 use crate::waitlist::{PartyEntry, PartyOfPerson, Waitlist};
 
-pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+pub(super) fn check(
+    ledger: &Reader<'_>,
+    audited: Scope<'_>,
+    findings: &mut Findings<'_>,
+) -> Result<(), FatalError> {
     let Some(rows) = ledger.open_office_table()? else { return Ok(()) };
-    for row in rows.iter()? {
+    for row in audited.rows(audited.names.offices())? {
         let (key, bytes) = row?;
         let (scope, item) = split_pair(key.value());
         let (scope, kind) = (scope & !0xff, scope as u8);
@@ -39,7 +41,8 @@ pub(super) fn check(ledger: &Reader<'_>, findings: &mut Findings<'_>) -> Result<
             | Waitlist::KIND
             | PartyEntry::KIND
             | PartyOfPerson::KIND
-                if !ledger.migration_state(venue_from_key(key.value()))?.is_selling() =>
+                if audited.arriving.is_none()
+                    && !ledger.migration_state(venue_from_key(key.value()))?.is_selling() =>
             {
                 Ok(None)
             }

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use redb::{ReadOnlyTable, ReadableTable};
-
-use super::{Findings, migrations};
+use super::{Findings, Scope, migrations};
 use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::EventId;
@@ -14,7 +12,7 @@ use crate::order::{Order, OrderStatus};
 use crate::pricing::CodeUse;
 use crate::promo_codes::{CodeUsage, ReturnedUses, code_key, event_scope};
 use crate::record;
-use crate::tables::{PairKey, split_pair};
+use crate::tables::split_pair;
 
 /// The recomputed counters, by the scope and item of their rows.
 #[derive(Default)]
@@ -42,11 +40,11 @@ impl CodeAudit {
 
     pub(super) fn check(
         mut self,
-        offices: Option<&ReadOnlyTable<&'static PairKey, &'static [u8]>>,
+        audited: Scope<'_>,
         standings: &BTreeMap<u32, MigrationState>,
         findings: &mut Findings<'_>,
     ) -> Result<(), FatalError> {
-        for row in offices.map(ReadableTable::iter).transpose()?.into_iter().flatten() {
+        for row in audited.rows(audited.names.offices())? {
             let (key, bytes) = row?;
             let ((scope, item), venue) = (split_pair(key.value()), venue_from_key(key.value()));
             if scope as u8 != CodeUsage::KIND || !migrations::is_venue_complete(standings, venue) {

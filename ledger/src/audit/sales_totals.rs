@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use redb::{ReadTransaction, ReadableTable, TableError};
-
-use super::{Findings, migrations};
+use super::{Findings, Scope, migrations};
 use crate::campaigns::CampaignOrder;
 use crate::error::FatalError;
 use crate::ids::PerformanceId;
@@ -12,7 +10,6 @@ use crate::migration::MigrationState;
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::sales_totals::{OrderSales, SalesTotals};
-use crate::tables::TableNames;
 
 /// Each performance's stored sales totals, paired with the totals recomputed from its orders.
 pub(super) struct SalesTotalsAudit(BTreeMap<PerformanceId, (SalesTotals, SalesTotals)>);
@@ -20,18 +17,12 @@ pub(super) struct SalesTotalsAudit(BTreeMap<PerformanceId, (SalesTotals, SalesTo
 impl SalesTotalsAudit {
     /// Reads the sales totals of all venues whose data is complete here.
     pub(super) fn read(
-        state: &ReadTransaction,
-        names: &TableNames,
+        scope: Scope<'_>,
         standings: &BTreeMap<u32, MigrationState>,
         findings: &mut Findings<'_>,
     ) -> Result<Self, FatalError> {
-        let table = match state.open_table(names.sales_totals()) {
-            // The database predates the table of sales totals.
-            Err(TableError::TableDoesNotExist(_)) => return Ok(Self(BTreeMap::new())),
-            table => table?,
-        };
         let mut turnovers = BTreeMap::new();
-        for row in table.iter()? {
+        for row in scope.rows(scope.names.sales_totals())? {
             let (key, bytes) = row?;
             let id = PerformanceId(u128::from_be_bytes(*key.value()));
             let name = || format!("what {id} sold");

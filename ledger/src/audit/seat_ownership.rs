@@ -10,10 +10,10 @@
 
 use std::collections::BTreeMap;
 
-use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, ReadableTableMetadata, TableError};
+use redb::{ReadOnlyTable, ReadableTableMetadata, TableError};
 
 use super::promo_codes::CodeAudit;
-use super::{Findings, migrations, money, purchases, sales_totals};
+use super::{Findings, Scope, migrations, money, purchases, sales_totals};
 use crate::apply::RESERVATION_HOLDER;
 use crate::bank_transfer::OpenTransfer;
 use crate::change::{OutboxTask, SeatStatus};
@@ -25,21 +25,20 @@ use crate::layout::{Layout, SeatIndex};
 use crate::migration::{ClaimRecord, MigrationState};
 use crate::office::rows::{OfficeRows, OpenBalance};
 use crate::order::{Order, OrderStatus, RefundStatus};
-use crate::record;
 use crate::tables::{
     self, IdKey, InventoryCounts, KillRecord, PairKey, PerformanceRecord, SEATS_PER_BLOCK, SeatBlock,
-    SeatsKey, TableNames, block_key,
+    SeatsKey, block_key,
 };
 use crate::terms::PerformanceStatus;
 
 type RecordTable = ReadOnlyTable<&'static IdKey, &'static [u8]>;
 
 /// The open tables and the totals derived from them so far.
-struct SeatAuditor {
+struct SeatAuditor<'s> {
+    scope: Scope<'s>,
     seats: ReadOnlyTable<&'static SeatsKey, &'static [u8]>,
     holds: RecordTable,
     orders: RecordTable,
-    outbox: ReadOnlyTable<u64, &'static [u8]>,
     /// `None` if the database predates the office table.
     offices: Option<ReadOnlyTable<&'static PairKey, &'static [u8]>>,
     standings: BTreeMap<u32, MigrationState>,
@@ -57,6 +56,8 @@ struct SeatAuditor {
 struct SeatTally {
     event: EventId,
     status: PerformanceStatus,
+    /// The number of the task that cancels its orders.
+    cancel_task: Option<u64>,
     seat_count: usize,
     area_capacities: Vec<u32>,
     header: InventoryCounts,
@@ -68,57 +69,62 @@ struct SeatTally {
     areas: Vec<(u32, u32)>,
 }
 
-pub(super) fn check(
-    state: &ReadTransaction,
-    names: &TableNames,
-    findings: &mut Findings<'_>,
-) -> Result<(), FatalError> {
-    let standings = migrations::read_migration_states(state, names, findings)?;
+pub(super) fn check(scope: Scope<'_>, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+    let Scope { state, names, arriving } = scope;
+    // A venue without a migration state counts as complete.
+    let standings = match arriving {
+        Some(_venue) => BTreeMap::new(),
+        None => migrations::read_migration_states(state, names, findings)?,
+    };
     let mut books = SeatAuditor {
+        scope,
         seats: state.open_table(names.seats())?,
         holds: state.open_table(names.holds())?,
         orders: state.open_table(names.orders())?,
-        outbox: state.open_table(names.outbox())?,
         offices: match state.open_table(names.offices()) {
             Err(TableError::TableDoesNotExist(_)) => None,
             table => Some(table?),
         },
-        tallies: load_tallies(state, names, &standings, findings)?,
-        turnovers: sales_totals::SalesTotalsAudit::read(state, names, &standings, findings)?,
+        tallies: load_tallies(scope, &standings, findings)?,
+        turnovers: sales_totals::SalesTotalsAudit::read(scope, &standings, findings)?,
         standings,
         customers: BTreeMap::new(),
         codes: CodeAudit::default(),
         last_block: None,
     };
     books.tally_seat_blocks(findings)?;
-    books.check_kills(&state.open_table(names.kills())?, findings)?;
+    books.check_kills(findings)?;
     books.check_holds(findings)?;
     books.check_claimed_admissions(findings)?;
-    books.check_orders(&state.open_table(names.performance_orders())?, findings)?;
+    if arriving.is_some() {
+        books.check_listed_orders(findings)?;
+        books.check_cancel_tasks(findings)?;
+    } else {
+        books.check_orders(&state.open_table(names.performance_orders())?, findings)?;
+    }
     books.check_tasks(findings)?;
-    books.check_customers(&state.open_table(names.customers())?, findings)?;
-    books.check_staged_tasks(&state.open_table(names.staged_tasks())?, findings)?;
-    migrations::check_tracked_changes(
-        &state.open_table(names.tracked_changes())?,
-        &books.standings,
-        findings,
-    )?;
-    migrations::check_conflicts(&state.open_table(names.conflicts())?, &books.standings, findings)?;
+    books.check_customers(findings)?;
+    if arriving.is_none() {
+        books.check_staged_tasks(&state.open_table(names.staged_tasks())?, findings)?;
+        let tracked = state.open_table(names.tracked_changes())?;
+        migrations::check_tracked_changes(&tracked, &books.standings, findings)?;
+        migrations::check_conflicts(&state.open_table(names.conflicts())?, &books.standings, findings)?;
+    }
     books.check_counts(findings);
-    books.codes.check(books.offices.as_ref(), &books.standings, findings)?;
+    books.codes.check(scope, &books.standings, findings)?;
     let tallies = &books.tallies;
     books.turnovers.check(findings, |performance| tallies.contains_key(&performance));
     Ok(())
 }
 
 fn load_tallies(
-    state: &ReadTransaction,
-    names: &TableNames,
+    scope: Scope<'_>,
     standings: &BTreeMap<u32, MigrationState>,
     findings: &mut Findings<'_>,
 ) -> Result<BTreeMap<PerformanceId, SeatTally>, FatalError> {
+    let Scope { state, names, .. } = scope;
     let mut halls: BTreeMap<(HallId, u32), (usize, Vec<u32>)> = BTreeMap::new();
-    for row in state.open_table(names.layouts())?.iter()? {
+    for row in scope.rows(names.layouts())? {
         let (key, bytes) = row?;
         let (hall, version) = tables::split_layout_key(key.value());
         let name = || format!("layout {hall} version {version}");
@@ -130,7 +136,7 @@ fn load_tallies(
     let headers = state.open_table(names.inventory_counts())?;
     let offers = state.open_table(names.performances_table())?;
     let (mut tallies, total) = (BTreeMap::new(), offers.len()?);
-    for (done, row) in (1..).zip(offers.iter()?) {
+    for (done, row) in (1..).zip(scope.rows(names.performances_table())?) {
         findings.report_progress("performances", done, total);
         let (key, bytes) = row?;
         let id = PerformanceId(u128::from_be_bytes(*key.value()));
@@ -162,18 +168,29 @@ fn load_tallies(
         let areas = vec![(0, 0); area_capacities.len()];
         let (status, stored, claimed) = (offer.status, [0; 4], [0; 4]);
         let event = offer.terms.event;
+        let cancel_task = offer.called_off.and_then(|progress| progress.task);
         tallies.insert(
             id,
-            SeatTally { event, status, seat_count, area_capacities, header, stored, claimed, areas },
+            SeatTally {
+                event,
+                status,
+                cancel_task,
+                seat_count,
+                area_capacities,
+                header,
+                stored,
+                claimed,
+                areas,
+            },
         );
     }
     Ok(tallies)
 }
 
-impl SeatAuditor {
+impl SeatAuditor<'_> {
     fn tally_seat_blocks(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
         let total = self.seats.len()?;
-        for (done, row) in (1..).zip(self.seats.iter()?) {
+        for (done, row) in (1..).zip(self.scope.rows(self.scope.names.seats())?) {
             findings.report_progress("seats", done, total);
             let (key, bytes) = row?;
             let (id, number) = tables::split_block_key(key.value());
@@ -200,8 +217,8 @@ impl SeatAuditor {
         Ok(())
     }
 
-    fn check_kills(&mut self, kills: &RecordTable, findings: &mut Findings<'_>) -> Result<(), FatalError> {
-        for row in kills.iter()? {
+    fn check_kills(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+        for row in self.scope.rows(self.scope.names.kills())? {
             let (key, bytes) = row?;
             let id = u128::from_be_bytes(*key.value());
             let Some(kill) = findings.decode_or_report::<KillRecord>(bytes.value(), || format!("kill {id}"))
@@ -242,7 +259,7 @@ impl SeatAuditor {
 
     fn check_holds(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
         let total = self.holds.len()?;
-        for (done, row) in (1..).zip(self.holds.range::<&IdKey>(..)?) {
+        for (done, row) in (1..).zip(self.scope.rows(self.scope.names.holds())?) {
             findings.report_progress("holds", done, total);
             let (key, bytes) = row?;
             let id = crate::ids::HoldId(u128::from_be_bytes(*key.value()));
@@ -303,26 +320,60 @@ impl SeatAuditor {
             if !self.is_venue_complete(id.partition(), findings, || id.to_string()) {
                 continue;
             }
-            money::find_violations(&order, self.offices.as_ref())
-                .into_iter()
-                .for_each(|fault| findings.add_violation(|| fault));
-            for (_index, ticket) in order.valid_tickets() {
-                let by = (SeatStatus::Booked, id.0);
-                self.claim_seat(order.performance, ticket.place.place, by, findings, || id.to_string())?;
-                findings.report.tickets_valid += 1;
-            }
-            for fault in purchases::find_violations(&order, self.offices.as_ref(), |id| self.load_order(id)) {
-                findings.add_violation(|| fault);
-            }
-            self.turnovers.add_order(&order, self.offices.as_ref(), findings);
-            self.codes.add_order(&order, self.offices.as_ref());
-            self.check_order_links(&order, findings)?;
+            self.check_order(&order, findings)?;
             let listed = index.get(&tables::order_key(order.performance, id))?.is_some();
             findings.check(listed, || format!("{id} is missing in the list of {}", order.performance));
         }
         let listed = index.len()?;
         findings.check(listed == total, || format!("there are {total} orders, but {listed} are listed"));
         Ok(())
+    }
+
+    /// Like [`check_orders`](Self::check_orders), but skips other venues' orders. The destination of a migration builds
+    /// the list itself, so it names every order.
+    fn check_listed_orders(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+        for row in self.scope.rows(self.scope.names.performance_orders())? {
+            let (performance, id) = tables::split_pair(row?.0.value());
+            let (performance, id) = (PerformanceId(performance), OrderId(id));
+            findings.report.orders += 1;
+            let order = self.load_order(id).filter(|order| order.performance == performance);
+            match order.filter(|_order| self.tallies.contains_key(&performance)) {
+                Some(order) => self.check_order(&order, findings)?,
+                None => {
+                    findings.add_violation(|| format!("{id} does not match {performance}, which lists it"))
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The cutover renumbers only the tasks that have arrived. Any other number would name another venue's task.
+    fn check_cancel_tasks(&self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+        for (id, tally) in &self.tallies {
+            let Some(number) = tally.cancel_task else { continue };
+            let is_own = self.scope.task(number)? == Some(OutboxTask::CancelOrders { performance: *id });
+            findings
+                .check(is_own, || format!("{id} refers to task {number}, which does not cancel its orders"));
+        }
+        Ok(())
+    }
+
+    fn check_order(&mut self, order: &Order, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+        let id = order.id;
+        money::find_violations(order, self.offices.as_ref())
+            .into_iter()
+            .for_each(|fault| findings.add_violation(|| fault));
+        for (_index, ticket) in order.valid_tickets() {
+            let by = (SeatStatus::Booked, id.0);
+            self.claim_seat(order.performance, ticket.place.place, by, findings, || id.to_string())?;
+            findings.report.tickets_valid += 1;
+        }
+        for fault in purchases::find_violations(order, self.offices.as_ref(), |id| self.load_order(id)) {
+            findings.add_violation(|| fault);
+        }
+        self.turnovers.add_order(order, self.offices.as_ref(), findings);
+        self.codes.add_order(order, self.offices.as_ref());
+        self.check_order_links(order, findings)
     }
 
     fn check_order_links(&mut self, order: &Order, findings: &mut Findings<'_>) -> Result<(), FatalError> {
@@ -343,7 +394,7 @@ impl SeatAuditor {
         };
         self.count_customer_tickets(order.performance, &order.customers, taken);
         if let Some(number) = order.charge_task {
-            let task = self.load_task(number)?;
+            let task = self.scope.task(number)?;
             let fits = matches!(&task, Some(OutboxTask::Charge { order, .. }) if *order == id);
             findings
                 .check(fits, || format!("{id} is to be charged by task {number}, which is another or gone"));
@@ -377,7 +428,7 @@ impl SeatAuditor {
                 format!("{id}: refund {nth} is open without a task")
             });
             let Some(number) = refund.task else { continue };
-            let task = self.load_task(number)?;
+            let task = self.scope.task(number)?;
             let fits = matches!(&task, Some(OutboxTask::Refund { order, refund, .. }) if *order == id && refund.0 == nth);
             findings.check(fits, || {
                 format!("{id}: refund {nth} is carried out by task {number}, which is another")
@@ -387,9 +438,8 @@ impl SeatAuditor {
     }
 
     fn check_tasks(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
-        for row in self.outbox.range::<u64>(..)? {
+        for row in self.scope.tasks()? {
             let (number, bytes) = row?;
-            let number = number.value();
             findings.report.tasks += 1;
             let Some(task) =
                 findings.decode_or_report::<OutboxTask>(bytes.value(), || format!("task {number}"))
@@ -430,12 +480,8 @@ impl SeatAuditor {
         Ok(())
     }
 
-    fn check_customers(
-        &mut self,
-        table: &ReadOnlyTable<&'static PairKey, &'static [u8]>,
-        findings: &mut Findings<'_>,
-    ) -> Result<(), FatalError> {
-        for row in table.range::<&PairKey>(..)? {
+    fn check_customers(&mut self, findings: &mut Findings<'_>) -> Result<(), FatalError> {
+        for row in self.scope.rows(self.scope.names.customers())? {
             let (key, bytes) = row?;
             let (performance, customer) = tables::split_pair(key.value());
             let (performance, customer) = (PerformanceId(performance), CustomerKey(customer));
@@ -576,11 +622,6 @@ impl SeatAuditor {
 
     fn load_order(&self, id: OrderId) -> Option<Order> {
         tables::read_order(&self.orders, id).unwrap_or_default()
-    }
-
-    fn load_task(&self, number: u64) -> Result<Option<OutboxTask>, FatalError> {
-        let bytes = self.outbox.get(number)?;
-        Ok(bytes.and_then(|bytes| record::decode(bytes.value()).ok()))
     }
 
     fn count_customer_tickets(

@@ -36,6 +36,12 @@
 //! frozen source computed from its own tables. A lost row or an untracked change makes the digests differ,
 //! and the venue stays at the source.
 //!
+//! # Untrusted sources
+//!
+//! The steps assume that the rows are sound: a malformed or contradictory row is a fatal error. If the source is less
+//! trusted, check each batch with [`check_untrusted_batch`] and the complete venue with
+//! [`audit_arriving_venue`](crate::audit::audit_arriving_venue) before their steps enter the log.
+//!
 //! # Forced takeover
 //!
 //! A group with a single voter can be lost together with data that only it has. An operator can then reassign
@@ -74,17 +80,22 @@ mod change_tracking;
 mod conflict;
 mod decision;
 mod digest;
+mod foreign_ids;
 mod merge;
 mod queries;
+mod row_check;
 mod rows;
 
 pub(crate) use change_tracking::{ChangeTracker, TrackedOutbox, TrackedTable, venue_from_key};
 pub use conflict::{Conflict, ConflictCause, ConflictOutcome, ConflictVerdict};
 pub use decision::MoveDecision;
 pub use digest::Digest;
+pub use foreign_ids::decode_for_venue;
+pub(crate) use foreign_ids::observe_decoded_id;
 use marquee_schema::Stored;
 pub(crate) use merge::ClaimRecord;
 pub use merge::{MergeStep, RemainingRecords, SEAT_CLAIMS_MAX, SeatClaim};
+pub use row_check::check_untrusted_batch;
 pub(crate) use rows::encode_order_for_transfer;
 pub use rows::{Blob, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind};
 use serde::Deserialize;

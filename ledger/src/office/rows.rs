@@ -62,20 +62,38 @@ pub(crate) trait OfficeRecord: Serialize + DeserializeOwned {
 }
 
 macro_rules! kinds {
-    ($($kind:literal $at_go_live:ident $row:ty;)*) => {
+    ($($kind:literal $at_go_live:ident $row:ident $(by $id:ident)?;)*) => {
         $(impl OfficeRecord for $row { const KIND: u8 = $kind; })*
 
         /// Returns whether a kind of row survives the [removal of sandbox sales](crate::sandbox).
         pub(crate) fn at_go_live(kind: u8) -> Result<AtGoLive, FatalError> {
             match kind {
                 $($kind => Ok(AtGoLive::$at_go_live),)*
-                _ => Err(FatalError::damaged("a row of the office table has an unknown kind")),
+                _ => Err(unknown_kind_error()),
             }
+        }
+
+        /// Checks that `bytes` are a record of this kind.
+        pub(crate) fn check_record(kind: u8, bytes: &[u8]) -> Result<(), FatalError> {
+            match kind {
+                $($kind => record::decode::<$row>(bytes).map(drop),)*
+                _ => Err(unknown_kind_error()),
+            }
+        }
+
+        /// Returns whether the item of a kind is an id whose owner field is the venue.
+        pub(crate) fn has_id_as_item(kind: u8) -> bool {
+            [$(($kind, concat!($(stringify!($id))?))),*].contains(&(kind, "id"))
         }
     };
 }
 
-// Going live keeps the setup and the imports, and removes everything else that results from sales.
+fn unknown_kind_error() -> FatalError {
+    FatalError::damaged("a row of the office table has an unknown kind")
+}
+
+// Going live keeps the setup and the imports, and removes everything else that results from sales. `by id` marks an
+// item that is the id of one of the venue's objects.
 kinds! {
     1 Keep Member; // office, member number
     22 Keep MemberCreator; // office, member number
@@ -83,46 +101,46 @@ kinds! {
     3 Remove Receipt; // till, receipt number
     4 Remove ReceiptAnnotations; // till, receipt number
     5 Remove DeviceJob; // till, receipt number
-    6 Remove Reservation; // performance, hold
-    212 Remove PaymentLink; // performance, hold
-    214 Remove ContactDetails; // performance, hold of a reservation
-    213 Remove JoinedHold; // own office, hold
-    7 KeepWithOrder DoorNote; // performance, order
+    6 Remove Reservation by id; // performance, hold
+    212 Remove PaymentLink by id; // performance, hold
+    214 Remove ContactDetails by id; // performance, hold of a reservation
+    213 Remove JoinedHold by id; // own office, hold
+    7 KeepWithOrder DoorNote by id; // performance, order
     8 Keep AdmissionRules; // performance or own office, 0
-    9 KeepWithOrder TicketAttendance; // performance, ticket
+    9 KeepWithOrder TicketAttendance by id; // performance, ticket
     10 Remove Visitors; // performance, 0
     11 Keep Branch; // own office, branch
-    12 Remove Allotment; // own office, allotment
-    13 Remove AllotmentIndexEntry; // performance, allotment
-    14 Remove OpenAllotment; // office, allotment
-    15 Remove AllottedSeatList; // office, allotment
+    12 Remove Allotment by id; // own office, allotment
+    13 Remove AllotmentIndexEntry by id; // performance, allotment
+    14 Remove OpenAllotment by id; // office, allotment
+    15 Remove AllottedSeatList by id; // office, allotment
     16 Keep HostedBranch; // `group_scope`, branch
-    17 Remove Consignment; // branch, allotment
-    18 Remove BranchOrder; // branch, order
+    17 Remove Consignment by id; // branch, allotment
+    18 Remove BranchOrder by id; // branch, order
     19 Remove SalesLogRecord; // branch, `sales_log_key`
-    20 Remove ReportedOrder; // performance, order
+    20 Remove ReportedOrder by id; // performance, order
     21 Remove ReturnedUnpaidSale; // till, receipt number
-    130 Remove PendingExchange; // own office, the order that it will create
-    131 Remove UnconfirmedSale; // own office, order
+    130 Remove PendingExchange by id; // own office, the order that it will create
+    131 Remove UnconfirmedSale by id; // own office, order
     132 Remove TaxShares; // till, receipt number
-    133 Remove RefundTax; // own office, order
+    133 Remove RefundTax by id; // own office, order
     136 Remove ReceiptExtension; // till, receipt number
     137 Remove OwedPayout; // till, receipt number
     134 Remove CashFromSafe; // till, 0
-    30 Remove OpenBalance; // own office, order
-    31 KeepWithOrder UsedReturn; // own office, order
-    85 Remove OpenTransfer; // own office, order
-    135 Remove PaymentEvents; // own office, order
-    180 Remove AnswerChanges; // own office, order
-    32 KeepWithOrder DeferredErasures; // own office, order
-    34 Remove ExchangeOrders; // own office, first order of the purchase
+    30 Remove OpenBalance by id; // own office, order
+    31 KeepWithOrder UsedReturn by id; // own office, order
+    85 Remove OpenTransfer by id; // own office, order
+    135 Remove PaymentEvents by id; // own office, order
+    180 Remove AnswerChanges by id; // own office, order
+    32 KeepWithOrder DeferredErasures by id; // own office, order
+    34 Remove ExchangeOrders by id; // own office, first order of the purchase
     33 Remove RetentionCursor; // performance, 0
     80 Remove Document; // own office, `DocumentNumber::key`
     81 Remove DocumentSeries; // own office, 0
-    82 Remove OrderDocuments; // own office, order
+    82 Remove OrderDocuments by id; // own office, order
     110 Remove DocumentDetails; // own office, `DocumentNumber::key`
-    111 Remove InvoiceRequest; // own office, order
-    112 Remove WaitingInvoice; // own office, order
+    111 Remove InvoiceRequest by id; // own office, order
+    112 Remove WaitingInvoice by id; // own office, order
     120 Remove StatementEntry; // own office, `StatementEntry::key`
     75 Remove JournalEntry; // own office, entry number
     76 Remove DayBoundary; // own office, `JournalHead::boundary_key`
@@ -131,53 +149,53 @@ kinds! {
     101 Remove GuestPeriod; // own office, `period_key`
     102 Remove PeriodStarts; // own office, `period_key`
     78 Remove Transaction; // own office, entry number
-    79 KeepWithOrder Purchase; // own office, first order
-    140 Remove OrderSales; // own office, order
-    210 KeepWithOrder CampaignOrder; // own office, order
-    211 KeepWithOrder OrderExtension; // own office, order
-    145 Remove TaskHistories; // own office, order
+    79 KeepWithOrder Purchase by id; // own office, first order
+    140 Remove OrderSales by id; // own office, order
+    210 KeepWithOrder CampaignOrder by id; // own office, order
+    211 KeepWithOrder OrderExtension by id; // own office, order
+    145 Remove TaskHistories by id; // own office, order
     200 Keep ImportRecord; // `seller_scope`, import
-    201 KeepWithOrder UndoableOrder; // `ImportKey::orders_scope`, order
+    201 KeepWithOrder UndoableOrder by id; // `ImportKey::orders_scope`, order
     202 Keep ReferencedOrders; // performance, `reference_key`
-    203 Keep OrderOrigin; // own office, order
+    203 Keep OrderOrigin by id; // own office, order
     204 Keep OldBarcode; // performance, `barcode_key`
     205 Keep ErasedReference; // `ErasedReference::keys`
     35 Remove OnSaleRecord; // `group_scope`, `record_item`
     40 Keep Rollback; // `group_scope`, epoch
     185 Keep LastSandboxCounter; // performance, 0
-    150 Remove DiscardedChange; // `group_scope`, first order or performance
-    151 Remove ClaimRecord; // own office, order
+    150 Remove DiscardedChange by id; // `group_scope`, first order or performance
+    151 Remove ClaimRecord by id; // own office, order
     50 Keep WaitingRoom; // `group_scope`, room
     51 Keep RoomLink; // performance, 0
     52 Remove PassHolds; // room or performance, customer
-    70 Remove Waitlist; // `group_scope`, performance
+    70 Remove Waitlist by id; // `group_scope`, performance
     71 Remove PartyEntry; // performance, customer
     72 Remove QueuedParty; // performance, `Party::queue_item`
     57 Remove QueueCursor; // performance, `Party::queue_item` of place 0
-    73 Remove OpenOffer; // performance, hold
+    73 Remove OpenOffer by id; // performance, hold
     74 Remove PartyOfPerson; // performance, account or mailbox
     55 Keep CountedByMailbox; // performance, 0
     56 Remove FormerLimit; // performance, an id generated when the limit was lowered
-    175 Remove HeldCardMessage; // performance, hold
+    175 Remove HeldCardMessage by id; // performance, hold
     170 Keep Stock; // performance, 0
-    171 Remove StockClaim; // performance, hold or order
-    240 Keep Package; // `group_scope`, package
-    241 Remove PackageHold; // performance, hold
-    242 Remove Subscription; // package, first order of the set
+    171 Remove StockClaim by id; // performance, hold or order
+    240 Keep Package by id; // `group_scope`, package
+    241 Remove PackageHold by id; // performance, hold
+    242 Remove Subscription by id; // package, first order of the set
     243 Keep Renewal; // package, renewal
-    249 Remove KeptDate; // performance, first order of the subscription
-    160 KeepWithCard Card; // own office, card
+    249 Remove KeptDate by id; // performance, first order of the subscription
+    160 KeepWithCard Card by id; // own office, card
     161 KeepWithCard CardOfCode; // own office, `CardKey`
     162 KeepWithCard CardEntry; // own office, `history_key`
-    163 Remove ReservedCards; // own office, order
+    163 Remove ReservedCards by id; // own office, order
     60 Keep PromoCode; // `event_scope`, `code_key`
     61 Remove CodeUsage; // `event_scope`, `code_key`
     105 Keep Seller; // own office, event
     62 Keep EventCodes; // `group_scope`, event
-    115 Remove DeclinedHold; // `event_scope`, hold
-    116 Remove ReturnedUses; // own office, order
-    63 Remove HeldBackSeats; // performance, hold
-    186 Remove SoldKilledSeats; // performance, hold
+    115 Remove DeclinedHold by id; // `event_scope`, hold
+    116 Remove ReturnedUses by id; // own office, order
+    63 Remove HeldBackSeats by id; // performance, hold
+    186 Remove SoldKilledSeats by id; // performance, hold
 }
 
 /// The account or API key that enrolled an office member.

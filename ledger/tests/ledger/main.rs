@@ -60,6 +60,7 @@ mod takeover;
 mod tampering;
 mod transcripts;
 mod two_histories;
+mod untrusted_handover;
 mod venue_migration;
 mod waiting_rooms;
 mod waitlists;

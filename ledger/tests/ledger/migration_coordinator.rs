@@ -1,9 +1,9 @@
 //! A test coordinator that migrates a venue between two ledgers step by step.
 
-use marquee_ledger::audit::find_ownership_conflicts;
+use marquee_ledger::audit::{audit_arriving_venue, find_ownership_conflicts};
 use marquee_ledger::migration::{
     Cutover, DestinationProgress, MigrationAction, MigrationPhase as At, MigrationState, MigrationStep,
-    RowBatch, RowUpdate,
+    RowBatch, RowUpdate, check_untrusted_batch,
 };
 use marquee_ledger::{Command, FatalError, Outcome, Refusal};
 
@@ -71,6 +71,7 @@ impl TestCoordinator {
         pieces.push(RowBatch::new(self.attempt, 0, Vec::new(), answers, Some(last)));
         for piece in pieces {
             let piece = RowBatch::new(self.attempt, self.pieces, piece.rows, piece.answers, piece.through);
+            assert_eq!(check_untrusted_batch(VENUE, &piece), Ok(()));
             let arrived =
                 to.apply_command(migration_command(self.epoch, MigrationAction::Arrive(piece.clone())))?;
             // A duplicate batch is ignored.
@@ -88,6 +89,8 @@ impl TestCoordinator {
         from.apply_command(migration_command(self.epoch, MigrationAction::Depart { attempt: self.attempt }))
             .unwrap();
         self.send_missing_rows(from, to).unwrap();
+        let report = to.read(|reader| audit_arriving_venue(reader, VENUE)).unwrap();
+        assert!(report.is_clean(), "{:#?}", report.violations);
         to.apply_command(cutover_command(from, to, self.epoch, self.attempt)).unwrap();
     }
 

@@ -16,6 +16,7 @@
 mod command;
 mod erased_tables;
 mod extended;
+mod handover_check;
 #[cfg(test)]
 mod join_tests;
 mod parts;
@@ -30,6 +31,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 pub use command::{decode_command, encode_command};
 pub use extended::{ExtendedCommand, LogAnswer, LogCommand, RegisteredCommand};
+pub use handover_check::check_untrusted_step;
 use marquee_ledger::record::encode_extension;
 use marquee_ledger::{
     EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, Request, journal,

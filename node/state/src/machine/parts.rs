@@ -312,7 +312,7 @@ parts! {
     audit::Audit(audit::Command)
 }
 
-fn decode_answer(answer: &[u8]) -> Result<Kept, FatalError> {
+pub(super) fn decode_answer(answer: &[u8]) -> Result<Kept, FatalError> {
     rmp_serde::from_slice(answer).map_err(|error| FatalError::Damaged { what: error.to_string() })
 }
 
