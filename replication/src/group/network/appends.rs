@@ -20,10 +20,15 @@ use super::{GroupNetwork, PeerCallError};
 use crate::identity::{GroupId, NodeId};
 use crate::transport::{DuplexStream, FrameReceiver, FrameSender, TrafficKind, TransportError};
 
+/// A request gets one more second for every this many bytes. Otherwise, a backlog would never cross a slow link: its
+/// first request would time out and be sent again.
+const BYTES_PER_SECOND_MIN: usize = 32 << 10;
+
 /// The append requests that were sent on a stream and are awaiting a response.
 #[derive(Default)]
 struct PendingAppends {
-    asked: Mutex<VecDeque<SentAppend>>,
+    /// Each request with the time allowed for sending it.
+    asked: Mutex<VecDeque<(SentAppend, Duration)>>,
     /// Notified when a request is added.
     grown: Notify,
     /// Set after the last request has been sent.
@@ -54,8 +59,8 @@ pub(super) async fn open_stream(
 }
 
 /// Sends the requests and yields their responses in order. Fails if a request is pending and no response
-/// arrives within `patience` of the previous one. A stream without pending requests may stay idle
-/// indefinitely.
+/// arrives within `patience` of the previous one, plus an allowance for the request's size. A stream without pending
+/// requests may stay idle indefinitely.
 pub(super) fn pipeline_appends<'s>(
     stream: DuplexStream,
     peer: NodeId,
@@ -91,9 +96,11 @@ async fn write_requests(
     open: Arc<PendingAppends>,
 ) -> Result<(), TransportError> {
     while let Some(request) = requests.next().await {
-        open.asked.lock().push_back(SentAppend::new(&request));
+        let frame = encode_append(&request);
+        let allowance = Duration::from_secs((frame.len() / BYTES_PER_SECOND_MIN) as u64);
+        open.asked.lock().push_back((SentAppend::new(&request), allowance));
         open.grown.notify_one();
-        sender.send(encode_append(&request)).await?;
+        sender.send(frame).await?;
     }
     open.is_finished.store(true, Ordering::Release);
     open.grown.notify_one();
@@ -127,7 +134,7 @@ async fn read_response(
     };
     let answer: AppendResponse = decode_message(&frame)?;
     let asked = open.asked.lock().pop_front();
-    let asked = asked.ok_or_else(|| broken("received a response without a pending request"))?;
+    let (asked, _allowance) = asked.ok_or_else(|| broken("received a response without a pending request"))?;
     Ok(Some(answer.to_append_result(&asked)??))
 }
 
@@ -143,8 +150,9 @@ async fn wait_done_or_timeout(open: &PendingAppends, patience: Duration) -> Wait
         if open.is_done() {
             return WaitOutcome::Done;
         }
-        if !open.asked.lock().is_empty() {
-            tokio::time::sleep(patience).await;
+        let allowance = open.asked.lock().front().map(|(_request, allowance)| *allowance);
+        if let Some(allowance) = allowance {
+            tokio::time::sleep(patience + allowance).await;
             return WaitOutcome::Late;
         }
         open.grown.notified().await;
