@@ -6,7 +6,8 @@
 
 use std::net::Ipv6Addr;
 
-use marquee_ledger::migration::MigrationAction;
+use bytes::Bytes;
+use marquee_ledger::migration::{Cutover, MigrationAction, decode_for_venue};
 use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::AllotmentCommand;
 use marquee_ledger::{OfficeId, Order, PerformanceId};
@@ -20,6 +21,8 @@ use marquee_state::{accounts, webhooks};
 
 #[doc(hidden)]
 pub use crate::compat::admission::*;
+use crate::migration::pacing::ReplicaProgressQuery;
+use crate::migration::standby::ArrivalQuery;
 use crate::queries::extended::ExtendedQuery;
 use crate::queries::{Found, Query};
 use crate::rpc::{HttpRequest, RpcRequest};
@@ -60,7 +63,9 @@ pub fn admit_request(
         }
         RpcRequest::Command(ref encoded) => match ExtendedQuery::decode(encoded) {
             Some(query) => sender.allows_extended_query(&query),
-            None => LogCommand::decode(encoded).is_some_and(|command| sender.allows_log_command(&command)),
+            None => LogCommand::decode(encoded).is_some_and(|command| {
+                sender.allows_log_command(&command) && !merges_foreign_ids(&command, encoded)
+            }),
         },
         RpcRequest::Query(ref query) => sender.allows_query(query),
         RpcRequest::Gateway { order, .. } => office.covers_partition(order.partition()),
@@ -89,6 +94,25 @@ pub fn is_order_trusted(view: &DirectoryView, group: GroupId, order: &Order) -> 
         office.covers_partition(order.id.partition())
             && office.covers_partition(order.performance.partition())
     })
+}
+
+/// Returns whether a command merges orders into a venue that was taken over, and names an object of another venue.
+fn merges_foreign_ids(command: &LogCommand, encoded: &Bytes) -> bool {
+    use marquee_ledger::ExtendedCommand::{AdoptPurchase, Merge};
+    let venue = if let LogCommand::Extended(
+        _key,
+        ExtendedCommand::Ledger(AdoptPurchase { venue, .. } | Merge { venue, .. }),
+    ) = command
+    {
+        *venue
+    } else if let LogCommand::Base(Command::Ledger(request)) = command
+        && let marquee_ledger::Command::Transfer(step) = &request.command
+    {
+        step.venue
+    } else {
+        return false;
+    };
+    decode_for_venue(venue, || Ok(LogCommand::decode(encoded))).is_err()
 }
 
 /// Returns an IP address in a private network (RFC 4193) unique to the box office. For rate limiting, all of
@@ -151,8 +175,10 @@ impl ConfinedSender<'_> {
             ExtendedQuery::Settings(query) => !query.with_secrets,
             ExtendedQuery::NamedRecord(query) => query.0 == standalone_brand::RECORD_NAME,
             ExtendedQuery::Assignments(query) => query.office == Some(self.office.node),
-            ExtendedQuery::Arrival(query) => self
-                .placement(query.venue)
+            ExtendedQuery::VenueSecrets(query) => query.office == self.office.node,
+            ExtendedQuery::Arrival(ArrivalQuery { venue, .. })
+            | ExtendedQuery::ReplicaProgress(ReplicaProgressQuery { venue }) => self
+                .placement(*venue)
                 .is_some_and(|at| at.group == self.office.group() && at.moving_to == Some(self.to)),
             ExtendedQuery::UnclaimedSeats(query) => self.has_conflicts_at(query.venue),
             ExtendedQuery::RecordDifferences(query) => self.has_conflicts_at(query.venue),
@@ -235,12 +261,13 @@ impl ConfinedSender<'_> {
             Command::Messages(command) => self.allows_message_command(command),
             Command::Catalog { command, .. } => {
                 let Action::Transfer(step) = &command.action else { return false };
+                // The destination's leader checks the step's data; see `migration::arrival`.
                 let step = &step.ledger;
                 matches!(
                     step.act,
                     MigrationAction::Await { .. }
                         | MigrationAction::Arrive(_)
-                        | MigrationAction::Settle(_)
+                        | MigrationAction::Settle(Cutover { lost_after: None, .. })
                         | MigrationAction::Discard { .. }
                 ) && self
                     .placement(step.venue)

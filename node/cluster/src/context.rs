@@ -100,6 +100,7 @@ pub struct NodeContext {
     pub load: LoadShedder,
     /// The work that self-repair has postponed, while this node leads the directory.
     pub(crate) repair_waits: Mutex<Vec<Wait>>,
+    pub(crate) venue_secrets: crate::venue_secrets::VenueSecrets,
     homes: RwLock<BTreeMap<GroupId, Replica>>,
     assignments: RwLock<Arc<Assignments>>,
     price_rule: RwLock<Option<PriceValidator>>,
@@ -154,6 +155,7 @@ impl NodeContext {
             workers: Workers::default(),
             load: LoadShedder::default(),
             repair_waits: Mutex::default(),
+            venue_secrets: crate::venue_secrets::VenueSecrets::default(),
             homes: RwLock::default(),
             assignments: RwLock::default(),
             price_rule: RwLock::default(),
@@ -384,7 +386,18 @@ impl NodeContext {
         command: Bytes,
         again: bool,
     ) -> Result<LogAnswer, Failure> {
-        let answer = self.send_encoded(group, command, again).await?;
+        self.send_slow_command(group, command, again, REQUEST_TIMEOUT).await
+    }
+
+    /// Like [`send_log_command`](Self::send_log_command), but a leader that has the command gets `timeout` to respond.
+    pub(crate) async fn send_slow_command(
+        &self,
+        group: GroupId,
+        command: Bytes,
+        again: bool,
+        timeout: Duration,
+    ) -> Result<LogAnswer, Failure> {
+        let answer = self.send_encoded_within(group, command, again, timeout).await?;
         if is_extension(&answer) {
             return Ok(LogAnswer::extended(answer));
         }
@@ -434,8 +447,22 @@ impl NodeContext {
         request: Bytes,
         again: bool,
     ) -> Result<Bytes, Failure> {
-        let deadline = Instant::now() + REQUEST_TIMEOUT;
-        let response = self.home_client.send(group, &RpcRequest::Command(request), deadline, again).await?;
+        self.send_encoded_within(group, request, again, REQUEST_TIMEOUT).await
+    }
+
+    async fn send_encoded_within(
+        &self,
+        group: GroupId,
+        request: Bytes,
+        again: bool,
+        timeout: Duration,
+    ) -> Result<Bytes, Failure> {
+        let now = Instant::now();
+        let request = RpcRequest::Command(request);
+        let response = self
+            .home_client
+            .send_with_deadlines(group, &request, now + REQUEST_TIMEOUT, now + timeout, again)
+            .await?;
         match response.reply {
             Reply::Answer(answer) => Ok(answer),
             other @ (Reply::Found(_)

@@ -113,6 +113,7 @@ pub mod settings;
 pub mod shard_moves;
 pub mod timekeeper;
 pub mod trace;
+pub mod venue_secrets;
 pub mod waiting_room;
 pub mod wan;
 pub mod workers;

@@ -9,7 +9,7 @@ use marquee_state::machine::LogAnswer;
 use super::queries::extended::ExtendedQuery;
 use super::queries::{Found, Query};
 use super::rpc::Reply;
-use crate::public_cache::offline_copy;
+use crate::migration::arrival;
 use crate::replica::{Failure, Replica};
 
 /// A replica's reply to [`RpcRequest::Reconcile`](super::rpc::RpcRequest::Reconcile) when it resolved a
@@ -18,7 +18,7 @@ pub(crate) const DIVERGENCE_RESOLVED_REPLY: &[u8] = b"decided";
 const NO_DIVERGENCE_REPLY: &[u8] = b"nothing to decide";
 
 /// Proposes an encoded command or answers an [`ExtendedQuery`], if the replica exists and is the leader.
-/// Any replica answers `Arrival` and `HasVenue`.
+/// Any replica answers `Arrival`, `HasVenue` and `ReplicaProgress`.
 #[compile_once]
 pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply {
     let Some(replica) = replica else { return not_leader_reply(None) };
@@ -26,7 +26,7 @@ pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply 
         if let ExtendedQuery::Arrival(arrival) = query {
             return arrival.answer(replica).await.unwrap_or_else(|failure| failure_reply(replica, &failure));
         }
-        if matches!(query, ExtendedQuery::HasVenue(_)) {
+        if matches!(query, ExtendedQuery::HasVenue(_) | ExtendedQuery::ReplicaProgress(_)) {
             // The caller wants this replica's local state, even without a leader.
             return query.run(replica).map_or_else(|failure| failure_reply(replica, &failure), Reply::Answer);
         }
@@ -34,8 +34,7 @@ pub async fn handle_command(replica: Option<&Replica>, command: Bytes) -> Reply 
         return read_as_leader(replica, &venues, reads_many, |replica| query.run(replica).map(Reply::Answer))
             .await;
     }
-    offline_copy::prepare_for_command(replica, &command).await;
-    match replica.check_and_propose(command).await {
+    match arrival::check_and_propose(replica, command).await {
         Ok(LogAnswer { extended: Some(encoded), .. }) => Reply::Answer(encoded),
         Ok(answer) => match rmp_serde::to_vec(&answer.base) {
             Ok(answer) => Reply::Answer(answer.into()),

@@ -21,7 +21,7 @@ use marquee_cluster::peers::RoutablePeers;
 use marquee_cluster::public_cache::{PublicCache, offline_copy};
 use marquee_cluster::replica::Clock;
 use marquee_cluster::timekeeper::{self, Timekeeper};
-use marquee_cluster::{assignments, confinement, join_protocol, provider_lookup, rpc_server};
+use marquee_cluster::{assignments, confinement, join_protocol, provider_lookup, rpc_server, venue_secrets};
 use marquee_config::{ExtendedSettings, FailoverMode, Settings};
 use marquee_http::NodeState;
 use marquee_http::catalog::layout_cache::HallLayoutCache;
@@ -188,6 +188,11 @@ impl Node {
             NodeContext::new(copy, Arc::clone(&views), revocations, spread, Arc::clone(&home_client));
         context.replace_settings(settings.clone(), extended);
         context.set_secret_files(files);
+        match &net {
+            Some(net) if net.belonging.is_confined() => venue_secrets::open_on_box_office(&context),
+            Some(_) => venue_secrets::open_on_full_node(&context, &request_secret),
+            None => {}
+        }
         provider_lookup::load(&context, net.as_deref());
         let has_no_gateway = context.is_gateway_turned_off();
         if has_no_gateway || net.as_ref().is_some_and(|net| net.belonging.is_confined()) {
@@ -317,6 +322,10 @@ impl Node {
             net.spawn(keep_node_registered(front.app.replica.clone(), node, address, net.watch_address()));
             match office_key {
                 Some(own) => {
+                    let context = Arc::clone(front.app.replica.context());
+                    net.spawn(run_supervised(&front.app, "venue-secrets", move || {
+                        venue_secrets::run_fetch_worker(Arc::clone(&context))
+                    }));
                     let (worker, peers) = (
                         front.app.replica.context().workers.register(None, "certificate-renewal"),
                         Arc::clone(net),

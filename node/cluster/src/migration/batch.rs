@@ -84,6 +84,11 @@ pub(super) struct SourceState {
 }
 
 impl Batch {
+    /// Returns a batch without ledger data.
+    pub(super) fn of_catalog(items: Vec<CatalogRecord>, part_answers: Vec<StoredAnswer>) -> Self {
+        Self { items, part_answers, ..Self::default() }
+    }
+
     pub(super) fn count(&self) -> u64 {
         (self.rows.len() + self.items.len()) as u64
     }

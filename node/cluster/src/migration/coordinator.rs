@@ -14,7 +14,8 @@ use marquee_state::{directory, levels};
 
 use super::MoveError;
 use super::batch::{self, Batch, DestinationState, SnapshotSource, SourceState};
-use super::cancellation::decide_move;
+use super::cancellation::{decide_move, is_canceled};
+use super::pacing::{CopyPosition, LAG_BATCHES_MAX, StandbyPacer};
 use super::progress::MovePhase;
 use super::standby::{ArrivalQuery, wait_for_standby};
 use super::takeover::with_takeover_gaps;
@@ -28,6 +29,10 @@ const FREEZE_THRESHOLD_ROWS: u64 = 200;
 const MAX_COPY_ROUNDS: u32 = 12;
 /// Maximum attempts to pass the destination's completeness check before the move is cancelled.
 const MAX_HANDOVER_ATTEMPTS: u32 = 3;
+/// How often a batch of the first copy round is sent. An interruption would start that round over.
+const FIRST_ROUND_SENDS_MAX: u32 = 4;
+/// How long the destination may take to audit a box office's venue. Peers allow at most two minutes.
+const AUDIT_TIMEOUT: Duration = Duration::from_secs(120);
 /// Number of rows deleted or skipped per step.
 pub(super) const DELETE_BATCH_SIZE: u32 = 1_000;
 /// Pause between deletion steps, so that sales get priority in the log.
@@ -84,40 +89,55 @@ impl<'h> MoveCoordinator<'h> {
     /// Moves the venue, resuming from wherever an earlier attempt stopped.
     pub(super) async fn run(mut self) -> Result<(), MoveError> {
         let (venue, moves) = (self.venue, &self.replica.context().moves);
-        let arrival = ArrivalQuery { venue, epoch: self.epoch, copied_through: None };
-        match self.begin_attempt().await? {
-            ResumePoint::Settled => {}
-            ResumePoint::ShutOut => return self.cancel().await,
-            begun @ (ResumePoint::Selling | ResumePoint::Frozen) => {
-                if matches!(begun, ResumePoint::Selling) {
-                    self.copy_venue().await?;
-                    // Keep selling while the standbys are down or lagging.
-                    let copied = ArrivalQuery { copied_through: Some(self.known.through), ..arrival };
-                    wait_for_standby(self.replica, self.to, copied).await?;
-                    self.check_feature_level().await?;
-                    self.decide(MoveDecision::Pending).await?;
-                }
-                moves.set_phase(venue, MovePhase::Frozen);
-                let attempt = self.attempt;
-                self.step_at_source(MigrationAction::Depart { attempt }).await?;
-                if !self.hand_over().await? {
-                    tracing::error!(
-                        venue,
-                        epoch = self.epoch,
-                        "failed to hand the venue over to the destination; cancelling the move"
-                    );
-                    return self.cancel().await;
-                }
+        let is_owned_there = match self.copy_and_hand_over().await {
+            Err(
+                rejection @ MoveError::Refused(
+                    Refusal::Invalid(_) | Refusal::Sale(marquee_ledger::Refusal::Invalid(_)),
+                ),
+            ) => {
+                tracing::error!(venue, to = %self.to, %rejection, "the destination rejects the venue; canceling the move");
+                moves.record_interruption(venue, &rejection.to_string());
+                false
             }
+            Err(MoveError::Canceled) => return self.resume_at_source().await,
+            result => result?,
+        };
+        if !is_owned_there {
+            return self.cancel().await;
         }
         // Until the directory records the move, writing off a lost destination returns the venue to this group.
-        wait_for_standby(self.replica, self.to, arrival).await?;
+        self.wait_for_standby(None).await?;
         self.record_in_directory().await?;
         moves.set_phase(venue, MovePhase::Clearing);
         let frozen = moves.progress(venue).and_then(|progress| progress.frozen_ms).map(Duration::from_millis);
         let frozen = frozen.map(tracing::field::debug);
         tracing::info!(venue, to = %self.to, epoch = self.epoch, frozen, "venue moved");
         self.delete_source_rows().await
+    }
+
+    /// Returns whether the destination owns the venue. Otherwise, the move must be canceled.
+    async fn copy_and_hand_over(&mut self) -> Result<bool, MoveError> {
+        match self.begin_attempt().await? {
+            ResumePoint::Settled => return Ok(true),
+            ResumePoint::ShutOut => return Ok(false),
+            ResumePoint::Selling => {
+                self.copy_venue().await?;
+                self.check_feature_level().await?;
+                self.decide(MoveDecision::Pending).await?;
+            }
+            ResumePoint::Frozen => {}
+        }
+        self.replica.context().moves.set_phase(self.venue, MovePhase::Frozen);
+        self.step_at_source(MigrationAction::Depart { attempt: self.attempt }).await?;
+        let is_handed_over = self.hand_over().await?;
+        if !is_handed_over {
+            tracing::error!(
+                venue = self.venue,
+                epoch = self.epoch,
+                "failed to hand the venue over to the destination; cancelling the move"
+            );
+        }
+        Ok(is_handed_over)
     }
 
     /// Starts an attempt at both the source and the destination.
@@ -146,6 +166,12 @@ impl<'h> MoveCoordinator<'h> {
             && self.is_fenced_off().await?
         {
             return Ok(ResumePoint::ShutOut);
+        }
+        if let Err(MoveError::Refused(Refusal::Sale(marquee_ledger::Refusal::LeftOver))) = awaited
+            && self.is_deleting_old_copy().await?
+        {
+            self.replica.context().moves.record_progress(self.venue);
+            return Err(MoveError::OldCopy { to: self.to });
         }
         match awaited?.stage {
             MigrationPhase::Owned => Ok(ResumePoint::Settled),
@@ -196,20 +222,64 @@ impl<'h> MoveCoordinator<'h> {
             && matches!(standing.stage, MigrationPhase::Leaving | MigrationPhase::Gone))
     }
 
-    /// Copies the venue while it keeps selling. Each round sends the changes since the previous one.
+    /// Returns whether the destination has rows of an earlier move, which its leader deletes without anybody's help.
+    async fn is_deleting_old_copy(&self) -> Result<bool, MoveError> {
+        let state = self.replica.context().query(self.to, VenueStateQuery(self.venue)).await?;
+        Ok(matches!(
+            state.stage,
+            MigrationPhase::Departed(_) | MigrationPhase::Arriving(_) | MigrationPhase::Leaving
+        ))
+    }
+
+    /// Copies the venue while it keeps selling, until a box office's standby has it too. Each round sends the changes
+    /// since the previous one.
     async fn copy_venue(&mut self) -> Result<(), MoveError> {
+        let mut pacer = StandbyPacer::new(self.replica, self.venue, self.to);
         for _round in 0..MAX_COPY_ROUNDS {
-            let mut crates = batch::stream_batches(&self.origin, self.venue, self.known.clone());
-            let mut sent = 0;
-            while let Some(next) = crates.recv().await {
-                sent += self.send_batch(next?).await?;
-            }
+            let sent = self.copy_round(&mut pacer).await?;
             self.replica.context().moves.record_sent(self.venue, 0, true);
             if sent <= FREEZE_THRESHOLD_ROWS {
                 break;
             }
         }
-        Ok(())
+        // Keep selling while the standbys are down or lagging.
+        let confirmed = self.wait_for_standby(Some(self.known.through)).await;
+        if confirmed.is_err() {
+            pacer.wait_for(self.position(0)).await;
+        }
+        confirmed
+    }
+
+    /// Returns the number of rows and entities sent.
+    async fn copy_round(&mut self, pacer: &mut StandbyPacer<'_>) -> Result<u64, MoveError> {
+        let mut batches = batch::stream_batches(&self.origin, self.venue, self.known.clone());
+        let mut sent = 0;
+        let mut is_first = true;
+        while let Some(batch) = batches.recv().await {
+            let batch = batch?;
+            let is_last = batch.through.is_some();
+            sent += self.send_batch(batch).await?;
+            // A round of one batch is too small to delay anything.
+            if !(is_first && is_last) {
+                pacer.wait_for(self.position(if is_last { 0 } else { LAG_BATCHES_MAX })).await;
+                if is_canceled(self.replica, self.venue, self.epoch).await? {
+                    return Err(MoveError::Canceled);
+                }
+            }
+            is_first = false;
+        }
+        Ok(sent)
+    }
+
+    /// Returns the position that is `lag` batches behind the destination's leader.
+    const fn position(&self, lag: u64) -> CopyPosition {
+        CopyPosition { epoch: self.epoch, attempt: self.attempt, batches: self.pieces.saturating_sub(lag) }
+    }
+
+    /// Waits until a standby has the copy up to this index of the source's log, or else the cutover.
+    async fn wait_for_standby(&self, copied_through: Option<u64>) -> Result<(), MoveError> {
+        let query = ArrivalQuery { venue: self.venue, epoch: self.epoch, copied_through };
+        wait_for_standby(self.replica, self.to, self.level_there, query).await
     }
 
     /// Sends the rest of the frozen venue and transfers ownership. Returns whether that succeeded.
@@ -230,6 +300,11 @@ impl<'h> MoveCoordinator<'h> {
                         "venue is incomplete at the destination; copying it again"
                     );
                     self.known = DestinationState::default();
+                    // A destination that audits the venue has stored the last batch.
+                    let state = self.replica.context().query(self.to, VenueStateQuery(self.venue)).await?;
+                    if let MigrationPhase::Arriving(arrival) = state.stage {
+                        self.pieces = arrival.pieces;
+                    }
                 }
                 // The destination may take long to reach this feature level, and buyers are waiting.
                 Err(MoveError::EarlierRules { .. }) => return Ok(false),
@@ -296,7 +371,12 @@ impl<'h> MoveCoordinator<'h> {
         let piece = self.take_ledger_piece(&mut last);
         let SourceState { digest, departure, manifest } = bill;
         let act = MigrationAction::Settle(Cutover { last: piece, digest, departure, lost_after });
-        self.step_at_destination(act, last, Some(manifest)).await
+        let context = self.replica.context();
+        if lost_after.is_some() || context.views.current().office_of(self.replica.id()).is_none() {
+            return self.step_at_destination(act, last, Some(manifest)).await;
+        }
+        let command = self.encode_step(act, last, Some(manifest));
+        extract_venue_state(context.send_slow_command(self.to, command, true, AUDIT_TIMEOUT).await?.base)
     }
 
     /// Checks that the destination's feature level can read all data read here so far. A replica running an
@@ -323,7 +403,17 @@ impl<'h> MoveCoordinator<'h> {
         };
         let hashes: Vec<_> = full.items.iter().map(|item| (item.name, hash(item))).collect();
         let piece = self.take_ledger_piece(&mut full);
-        match self.step_at_destination(MigrationAction::Arrive(piece), full, None).await?.stage {
+        let command = self.encode_step(MigrationAction::Arrive(piece), full, None);
+        let mut sends_left =
+            if self.known.through == 0 && self.pieces > 0 { FIRST_ROUND_SENDS_MAX } else { 1 };
+        let answer = loop {
+            sends_left -= 1;
+            match self.replica.context().send_command(self.to, command.clone(), true).await {
+                Err(Failure::OutcomeUnknown | Failure::NotHome { .. }) if sends_left > 0 => {}
+                result => break result?,
+            }
+        };
+        match extract_venue_state(answer)?.stage {
             MigrationPhase::Arriving(arrival) => self.pieces = arrival.pieces,
             MigrationPhase::Owned
             | MigrationPhase::Copied(_)

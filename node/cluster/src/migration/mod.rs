@@ -11,8 +11,10 @@
 //! | `coordinator` | drives one attempt to move a venue |
 //! | `cancellation` | ends a move whose destination may be unreachable |
 //! | `pending_cancellations` | cancels or reverses a move once its source is reachable again |
+//! | `arrival` | checks at the destination what a confined box office hands over |
 //! | `batch` | reads the data to send, in batches |
 //! | `progress` | tracks progress for operators |
+//! | `pacing` | slows the copy to the speed of a box office's standbys |
 //! | `standby` | waits until a box office's standby has the venue |
 //! | `takeover` | takes a venue over from a replica when its box office is lost or offline |
 //! | `conflicts` | resolves the sales that the box office made meanwhile, once it is back |
@@ -22,12 +24,14 @@
 //! Buyers wait while a venue is frozen; see [`Failure::Moved`]. The freeze lasts for two commits at the
 //! source and one each at the destination and the directory, plus the time to read and verify the last rows.
 
+pub(crate) mod arrival;
 pub(crate) mod batch;
 pub mod cancellation;
 pub mod conflicts;
 mod coordinator;
 pub mod drill;
 pub mod next_step;
+pub mod pacing;
 pub mod pending_cancellations;
 pub mod progress;
 pub mod restored;
@@ -36,12 +40,16 @@ pub mod takeover;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::pin::pin;
 use std::time::Duration;
 
 use coordinator::MoveCoordinator;
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use marquee_ledger::migration::{MigrationAction, MigrationPhase, MigrationState};
-use marquee_replication::{GroupId, Level};
+use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::catalog::Refusal;
 use marquee_state::directory::Placement;
 use marquee_state::levels;
@@ -78,6 +86,15 @@ enum MoveError {
         /// The destination group.
         to: GroupId,
     },
+    /// The destination is still deleting the rows of an earlier move.
+    #[error("group {to} is still deleting its earlier copy of the venue")]
+    OldCopy {
+        /// The destination group.
+        to: GroupId,
+    },
+    /// The move was canceled during the copy.
+    #[error("the move was canceled")]
+    Canceled,
     /// Another attempt or another leader has superseded this one.
     #[error("another attempt is in progress")]
     Overtaken,
@@ -109,43 +126,97 @@ async fn move_venues(worker: &Worker, replica: &Replica) {
     let context = replica.context().clone();
     let mut changes = context.views.subscribe();
     let mut homes = replica.watch_leader();
+    let mut background = BackgroundMoves::default();
     loop {
-        let mut pause = CHECK_INTERVAL;
-        if worker.run_round_if_leader(advance_moves(replica)).await == Some(true) {
-            pause = FROZEN_RETRY_DELAY;
+        let busy = background.venues.clone();
+        let mut round = pin!(worker.run_round_if_leader(advance_moves(replica, &busy)));
+        let round = loop {
+            tokio::select! {
+                biased;
+                round = &mut round => break round.unwrap_or_default(),
+                () = background.wait_for_frozen() => {}
+            }
+        };
+        for (placement, state) in round.box_office_moves {
+            background.venues.insert(placement.venue);
+            let attempt = worker.run_round(advance_venue(replica, placement, state));
+            background.attempts.push(attempt.map(move |is_frozen| (placement.venue, is_frozen)).boxed());
         }
+        let pause = if round.is_frozen { FROZEN_RETRY_DELAY } else { CHECK_INTERVAL };
         tokio::select! {
             changed = changes.changed() => if changed.is_err() { return },
             changed = homes.changed() => if changed.is_err() { return },
             () = tokio::time::sleep(pause) => {}
+            () = background.wait_for_frozen() => tokio::time::sleep(FROZEN_RETRY_DELAY).await,
         }
     }
 }
 
-/// Runs the next step for each venue. Returns whether an interrupted move left a venue frozen.
-async fn advance_moves(replica: &Replica) -> bool {
+/// The attempts to move venues to or from box offices. Over a venue's own link they can take minutes, so each runs
+/// beside the group's other moves.
+#[derive(Default)]
+struct BackgroundMoves<'w> {
+    venues: BTreeSet<u32>,
+    /// Each returns its venue, and whether it left the venue frozen.
+    attempts: FuturesUnordered<BoxFuture<'w, (u32, bool)>>,
+}
+
+impl BackgroundMoves<'_> {
+    /// Drives the attempts until one is interrupted while its venue is frozen.
+    async fn wait_for_frozen(&mut self) {
+        while let Some((venue, is_frozen)) = self.attempts.next().await {
+            self.venues.remove(&venue);
+            if is_frozen {
+                return;
+            }
+        }
+        std::future::pending().await
+    }
+}
+
+/// The result of one pass over all venues.
+#[derive(Default)]
+struct Round {
+    /// Whether an interrupted move left a venue frozen.
+    is_frozen: bool,
+    /// The moves that are left to [`BackgroundMoves`].
+    box_office_moves: Vec<(Placement, MigrationState)>,
+}
+
+/// Runs the next step for each venue that is not `busy`.
+async fn advance_moves(replica: &Replica, busy: &BTreeSet<u32>) -> Round {
     let view = replica.context().views.current();
-    let standings = match read_venue_states(replica) {
-        Ok(standings) => standings,
+    let mut round = Round::default();
+    let states = match read_venue_states(replica) {
+        Ok(states) => states,
         Err(failure) => {
             tracing::warn!(group = %replica.id(), %failure, "failed to read the migration state of venues; will retry");
-            return false;
+            return round;
         }
     };
-    let mut is_frozen = false;
-    for placement in view.placements().values() {
-        let standing = standings.get(&placement.venue).copied().unwrap_or(MigrationState::NEVER_MIGRATED);
-        let next_step = next_step(replica.id(), *placement, standing);
-        if let Err(halt) = execute_step(replica, *placement, standing, next_step).await {
-            let venue = placement.venue;
-            replica.context().moves.record_interruption(venue, &halt.to_string());
-            tracing::info!(group = %replica.id(), venue, %halt, ?next_step, "venue move interrupted; will retry");
-            is_frozen |= read_venue_state(replica, venue).is_some_and(|standing| {
-                matches!(standing.stage, MigrationPhase::Departed(_)) && placement.group == replica.id()
-            });
+    let is_box_office = |group: GroupId| view.is_box_office(NodeId(group.0));
+    for placement in view.placements().values().filter(|placement| !busy.contains(&placement.venue)) {
+        let state = states.get(&placement.venue).copied().unwrap_or(MigrationState::NEVER_MIGRATED);
+        let step = next_step(replica.id(), *placement, state);
+        if matches!(step, NextStep::Move { to, .. } if is_box_office(to) || is_box_office(replica.id())) {
+            round.box_office_moves.push((*placement, state));
+        } else {
+            round.is_frozen |= advance_venue(replica, *placement, state).await;
         }
     }
-    is_frozen
+    round
+}
+
+/// Runs a venue's next step. Returns whether an interrupted move left the venue frozen.
+async fn advance_venue(replica: &Replica, placement: Placement, state: MigrationState) -> bool {
+    let next_step = next_step(replica.id(), placement, state);
+    let Err(halt) = execute_step(replica, placement, state, next_step).await else { return false };
+    let venue = placement.venue;
+    replica.context().moves.record_interruption(venue, &halt.to_string());
+    tracing::info!(group = %replica.id(), venue, %halt, ?next_step, "venue move interrupted; will retry");
+    read_venue_state(replica, venue).is_some_and(|state| {
+        matches!(state.stage, MigrationPhase::Departed(_)) && placement.group == replica.id()
+    })
 }
 
 async fn execute_step(

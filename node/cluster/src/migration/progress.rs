@@ -68,7 +68,7 @@ struct TrackedMove {
     progress: MoveProgress,
     /// When sales were first frozen. They stay frozen between attempts.
     frozen_at: Option<Instant>,
-    /// The first interruption since the move last sent rows or froze the venue.
+    /// The first interruption since the move last made progress or froze the venue.
     failing_since: Option<Instant>,
 }
 
@@ -127,6 +127,15 @@ impl MoveTracker {
         });
     }
 
+    /// Restarts the timeout of a move that is waiting for other groups' work, as long as its venue sells.
+    pub(super) fn record_progress(&self, venue: u32) {
+        self.update(venue, |tracked| {
+            if tracked.progress.phase == MovePhase::Copying {
+                tracked.failing_since = None;
+            }
+        });
+    }
+
     pub(super) fn record_interruption(&self, venue: u32, why: &str) {
         self.update(venue, |tracked| {
             tracked.progress.halted = Some(why.to_owned());
@@ -165,6 +174,21 @@ mod tests {
         assert_eq!(moves.failing_for(7, 2), Duration::ZERO, "the next move has its own timeout");
         moves.record_sent(7, 1, false);
         assert_eq!(moves.failing_for(7, 1), Duration::ZERO);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn progress_elsewhere_restarts_the_timeout_unless_the_venue_is_frozen() {
+        for (phase, failing) in
+            [(MovePhase::Copying, Duration::ZERO), (MovePhase::Frozen, Duration::from_secs(1))]
+        {
+            let moves = MoveTracker::default();
+            moves.begin(7, 1, 1);
+            moves.set_phase(7, phase);
+            moves.record_interruption(7, "no standby");
+            tokio::time::advance(Duration::from_secs(1)).await;
+            moves.record_progress(7);
+            assert_eq!(moves.failing_for(7, 1), failing);
+        }
     }
 
     #[tokio::test(start_paused = true)]

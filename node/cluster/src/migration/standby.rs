@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use marquee_ledger::migration::{MigrationPhase, MigrationState};
-use marquee_replication::{GroupId, NodeId};
+use marquee_replication::{GroupId, Level, NodeId};
 use marquee_state::directory::{DirectoryView, GroupKind};
 use marquee_state::levels;
 use serde::{Deserialize, Serialize};
@@ -76,14 +76,19 @@ pub async fn has_cutover(
 }
 
 /// Waits until one standby of group `to` confirms `query`. Returns at once if the group has no standby.
+/// The group's feature level is known to be at least `known_level`.
 pub(super) async fn wait_for_standby(
     source: &Replica,
     to: GroupId,
+    known_level: Level,
     query: ArrivalQuery,
 ) -> Result<(), MoveError> {
     let standbys = standbys_of(&source.context().views.current(), to);
     // Below this level, a standby may run a version that lacks the query.
-    if standbys.is_empty() || source.fetch_group_status(to).await?.level < levels::TRANSACTIONS {
+    if standbys.is_empty()
+        || (known_level < levels::TRANSACTIONS
+            && source.fetch_group_status(to).await?.level < levels::TRANSACTIONS)
+    {
         return Ok(());
     }
     let request = RpcRequest::Command(ExtendedQuery::from(query).encode());
@@ -94,7 +99,7 @@ pub(super) async fn wait_for_standby(
     confirmed.ok().flatten().ok_or(MoveError::NoStandbyCopy { to })
 }
 
-fn standbys_of(view: &DirectoryView, group: GroupId) -> Vec<NodeId> {
+pub(super) fn standbys_of(view: &DirectoryView, group: GroupId) -> Vec<NodeId> {
     let Some(record) = view.groups().get(&group).filter(|record| record.kind == GroupKind::Solo) else {
         return Vec::new();
     };

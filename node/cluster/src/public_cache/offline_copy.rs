@@ -10,17 +10,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use bytes::Bytes;
 use marquee_compile_once::compile_once;
-use marquee_ledger::migration::MigrationAction;
+use marquee_ledger::migration::{MigrationAction, MigrationStep};
 use marquee_ledger::rows_read;
 use marquee_ledger::{OrganizationId, PerformanceId, VenueId};
 use marquee_replication::GroupId;
 use marquee_replication::feed::{EphemeralObject, Feed, FeedKey, FeedObject, FeedSink, FeedVersion};
 use marquee_replication::trust::Fingerprint;
-use marquee_state::catalog::Action;
 use marquee_state::directory::{Change, DIRECTORY_GROUP, Placement};
-use marquee_state::machine::{Command, LogCommand};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
@@ -135,16 +132,11 @@ pub async fn save(replica: &Replica) -> bool {
     result.is_ok()
 }
 
-/// Saves the copy before a command begins or completes a venue's move to this box office.
-pub(crate) async fn prepare_for_command(replica: &Replica, encoded: &Bytes) {
+/// Saves the copy before a step begins or completes a venue's move to this box office.
+pub(crate) async fn prepare_for_step(replica: &Replica, step: &MigrationStep) {
     if !is_enabled(replica) {
         return;
     }
-    let Some(LogCommand::Base(Command::Catalog { command, .. })) = LogCommand::decode(encoded) else {
-        return;
-    };
-    let Action::Transfer(step) = &command.action else { return };
-    let step = &step.ledger;
     if matches!(step.act, MigrationAction::Await { .. }) {
         // The source still sells during this step, so no buyer waits.
         let deadline = Instant::now() + FEED_TIMEOUT;

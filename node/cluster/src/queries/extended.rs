@@ -117,6 +117,8 @@ extended_queries! {
     HasDiscardedOrders(super::discarded::HasDiscardedOrdersQuery),
     OrderSeller(crate::placeholder_events::OrderSellerQuery),
     CardSales(super::card_sales::CardSalesQuery),
+    ReplicaProgress(crate::migration::pacing::ReplicaProgressQuery),
+    VenueSecrets(crate::venue_secrets::VenueSecretsQuery),
     RestorePoint(crate::reenrollment::RestorePointQuery),
     EndpointCreators(super::webhooks::EndpointCreatorsQuery),
     Settings(crate::settings::SettingsQuery),

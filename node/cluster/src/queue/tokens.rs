@@ -17,7 +17,11 @@ const PURPOSE_VISITOR: u8 = 3;
 
 /// The key that signs tokens and passes. It grants nothing else, so a node without the cluster's secrets may hold it.
 #[derive(Clone)]
-pub struct QueueKey(Zeroizing<[u8; 32]>);
+pub struct QueueKey {
+    signing: Zeroizing<[u8; 32]>,
+    /// The key that signed before the venue had a secret.
+    earlier: Option<Zeroizing<[u8; 32]>>,
+}
 
 /// A visitor's claim to a place in one room.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,22 +71,32 @@ impl QueueKey {
         Self::from_bytes(blake3::derive_key("marquee 2026 waiting room", request_secret))
     }
 
+    /// Returns the key for a venue's rooms, given the node's request secret and the
+    /// [venue's secret](crate::replica::Replica::venue_secret).
+    #[must_use]
+    pub fn for_venue(request_secret: &[u8; 32], venue_secret: Option<&[u8; 32]>) -> Self {
+        let own = Self::derive(request_secret);
+        let Some(venue_secret) = venue_secret else { return own };
+        Self { earlier: Some(own.signing), ..Self::derive(venue_secret) }
+    }
+
     /// Wraps a key that [`to_bytes`](Self::to_bytes) returned.
     #[must_use]
     pub fn from_bytes(bytes: [u8; 32]) -> Self {
-        Self(Zeroizing::new(bytes))
+        Self { signing: Zeroizing::new(bytes), earlier: None }
     }
 
     /// Returns the key itself, for a node that cannot derive it.
     #[must_use]
     pub fn to_bytes(&self) -> [u8; 32] {
-        *self.0
+        *self.signing
     }
 
     /// Creates the token of `owner` in a room. The same owner always gets the same visitor id there.
     #[must_use]
     pub fn token(&self, room: u128, performance: PerformanceId, owner: CustomerKey, joined_ms: u64) -> Token {
-        let hash = self.hash(PURPOSE_VISITOR, [room, owner.0].map(u128::to_be_bytes).as_flattened());
+        let hash =
+            Self::hash(&self.signing, PURPOSE_VISITOR, [room, owner.0].map(u128::to_be_bytes).as_flattened());
         let mut visitor = [0; 8];
         visitor.copy_from_slice(&hash.as_bytes()[..8]);
         Token { room, performance, owner, visitor: u64::from_be_bytes(visitor), joined_ms }
@@ -121,7 +135,7 @@ impl QueueKey {
 
     fn sign(&self, purpose: u8, fields: &[u128]) -> String {
         let mut bytes: Vec<u8> = fields.iter().flat_map(|field| field.to_be_bytes()).collect();
-        let tag = self.hash(purpose, &bytes);
+        let tag = Self::hash(&self.signing, purpose, &bytes);
         bytes.extend_from_slice(tag.as_bytes());
         BASE64URL_NOPAD.encode(&bytes)
     }
@@ -129,11 +143,12 @@ impl QueueKey {
     fn verify(&self, purpose: u8, text: &str) -> Option<Vec<u8>> {
         let (bytes, tag) = split_tag(text)?;
         // `blake3::Hash` compares in constant time.
-        (self.hash(purpose, &bytes) == tag).then_some(bytes)
+        let mut keys = std::iter::once(&self.signing).chain(&self.earlier);
+        keys.any(|key| Self::hash(key, purpose, &bytes) == tag).then_some(bytes)
     }
 
-    fn hash(&self, purpose: u8, bytes: &[u8]) -> blake3::Hash {
-        blake3::Hasher::new_keyed(&self.0).update(&[purpose]).update(bytes).finalize()
+    fn hash(key: &[u8; 32], purpose: u8, bytes: &[u8]) -> blake3::Hash {
+        blake3::Hasher::new_keyed(key).update(&[purpose]).update(bytes).finalize()
     }
 }
 

@@ -59,6 +59,17 @@ impl Replica {
             group.read_barrier().await
         };
         barrier.map_err(|error| from_propose_error(self.0.id, error))?;
+        self.look_up_key(venue, key).await
+    }
+
+    /// Returns `false` if this leader sells `venue`, and has neither proposed nor applied a ledger command with `key`.
+    /// Unlike [`is_key_unused`](Self::is_key_unused), it does not confirm that this node is still the leader.
+    pub(crate) async fn may_know_key(&self, venue: u32, key: RequestKey) -> Result<bool, Failure> {
+        Ok(self.0.pending_keys.contains(key) || !self.look_up_key(venue, key).await?)
+    }
+
+    /// Returns whether the applied state leaves the key unused.
+    async fn look_up_key(&self, venue: u32, key: RequestKey) -> Result<bool, Failure> {
         let (sender, receiver) = oneshot::channel();
         let is_first = {
             let mut lookups = self.0.key_lookups.lock();

@@ -97,12 +97,16 @@ fn describe_outcome(
     epoch_before: u64,
     destination: &str,
 ) -> Option<(String, ExitCode)> {
-    let VenueMoveBody { group, epoch, moving_to, frozen_ms, .. } = status;
+    let VenueMoveBody { group, epoch, moving_to, frozen_ms, halted, .. } = status;
     if *epoch <= epoch_before || moving_to.as_deref() == Some(destination) {
         return None;
     }
     if group != destination {
-        return Some((format!("The move was canceled, and the venue is in {group}.\n"), ExitCode::FAILURE));
+        let cause = halted.as_ref().map(|reason| format!(" Its last error: {reason}.")).unwrap_or_default();
+        return Some((
+            format!("The move was canceled, and the venue is in {group}.{cause}\n"),
+            ExitCode::FAILURE,
+        ));
     }
     let pause = frozen_ms.map(|ms| format!(" Sales were paused for {ms} ms.")).unwrap_or_default();
     Some((format!("The venue now sells in {group}.{pause}\n"), ExitCode::SUCCESS))
