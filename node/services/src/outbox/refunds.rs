@@ -41,6 +41,8 @@ const IDEMPOTENCY_KEY_INFIX: &str = "-refund-";
 const IN_FLIGHT_MAX: Duration = Duration::from_secs(5 * 60);
 /// The failure message of a refund that was not sent because of a dispute.
 const DISPUTED_MESSAGE: &str = "Not sent, because the payment is disputed.";
+/// The error code for the refund of a payment that belongs to another venue.
+const OTHER_VENUE_CODE: &str = "other_venue";
 /// The gateway history's entry for a refund that may repeat a lost one.
 const UNCLEARED_MESSAGE: &str = "Not sent yet: after a data loss, the payment must be reconciled first.";
 
@@ -149,13 +151,14 @@ impl Outbox {
             gateway = client().unwrap_or(gateway);
             let effect = self.dispute_effect(task.order, task.refund);
             let may_be_in_flight = doubt_since.is_some_and(|since| since.elapsed() < IN_FLIGHT_MAX);
-            let answer = request_or_poll_refund(
-                &*gateway,
-                (&request, task.metadata.as_str()),
-                known.as_ref(),
-                doubt_since.is_some(),
-                effect,
-            )
+            let answer = async {
+                if known.is_none() {
+                    self.check_payment_venue(&*gateway, task.order, &request.intent).await?;
+                }
+                let request = (&request, task.metadata.as_str());
+                request_or_poll_refund(&*gateway, request, known.as_ref(), doubt_since.is_some(), effect)
+                    .await
+            }
             .await;
             let result = match &answer {
                 Ok(refund) => refund.as_ref().map(|refund| format_refund_status(&refund.status)),
@@ -187,6 +190,10 @@ impl Outbox {
                 }
                 Ok(None) if may_be_in_flight => {}
                 Ok(None) => return Some(Err(DISPUTED_MESSAGE.to_owned())),
+                Err(GatewayError::Refused { code, message }) if code == OTHER_VENUE_CODE => {
+                    tracing::error!(order = %task.order, "did not send a refund, because {message}; it becomes a debt");
+                    return Some(Err(format!("Not sent, because {message}.")));
+                }
                 // The rejection is the gateway's response for this idempotency key, so no refund has the key.
                 Err(error) if is_disputed && effect != DisputeEffect::Unaffected => {
                     self.record_earlier_refunds(merchant, &*gateway, &request.intent, None).await;
@@ -227,6 +234,29 @@ impl Outbox {
                 return None;
             }
         }
+    }
+
+    /// Rejects the refund of another venue's payment. An order that a confined box office has handed over can name any
+    /// payment, and only the gateway knows whose it is. A box office's own calls are [relayed](super::relay).
+    async fn check_payment_venue(
+        &self,
+        gateway: &dyn PaymentGateway,
+        order: OrderId,
+        intent: &IntentId,
+    ) -> Result<(), GatewayError> {
+        let venue = order.partition();
+        let view = self.0.replica.context().views.current();
+        if view.office_of(self.0.replica.id()).is_some()
+            || !view.offices().values().any(|office| office.covers_partition(venue))
+        {
+            return Ok(());
+        }
+        let paid_order = gateway.intent(intent.clone()).await?.order;
+        if paid_order.parse::<OrderId>().is_ok_and(|paid| paid.partition() == venue) {
+            return Ok(());
+        }
+        let message = "the payment was not made for this venue".to_owned();
+        Err(GatewayError::Refused { code: OTHER_VENUE_CODE.to_owned(), message })
     }
 
     /// Returns whether the refund is older than its venue's latest rollback, or if that is unknown. Even if its task
