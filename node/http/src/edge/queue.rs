@@ -22,7 +22,7 @@ use marquee_config::RateLimit;
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
-use marquee_services::selling::use_cases::room_status;
+use marquee_services::selling::use_cases::{queue_key, room_status};
 use marquee_state::keys::random_bytes;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -221,7 +221,7 @@ async fn relay_report(app: &App, body: Body) -> Option<RoomUpdate> {
     let body = axum::body::to_bytes(body, MESSAGE_BYTES_MAX).await.ok()?;
     let query: RoomQuery = rpc::decode_message(&body)?;
     let (context, id) = (app.replica.context(), query.performance);
-    // A confined box office signs tokens with a key of its own.
+    // A confined box office that lacks its venue's secret signs tokens with a key of its own.
     if app.is_remote_box_office(context.views.current().group_of_venue(id.partition())) {
         return None;
     }
@@ -229,6 +229,6 @@ async fn relay_report(app: &App, body: Body) -> Option<RoomUpdate> {
         ask_leader_briefly(context, app.replica.id(), query).await;
     }
     let status = room_status(app, id, None).await.ok().filter(|status| status.mode != RoomMode::Open)?;
-    let key = QueueKey::derive(&app.request_secret).to_bytes();
+    let key = queue_key(app, id).to_bytes();
     Some(RoomUpdate { key, status: RoomStatus::clone(&status), now_ms: app.now_ms() })
 }

@@ -14,6 +14,7 @@ use crate::App;
 use crate::kinds;
 use crate::problem::Problem;
 use crate::web::rate_limits::ClientNetwork;
+use crate::web::request_secrets;
 
 const HEADER: &str = "idempotency-key";
 /// Maximum length of a key.
@@ -28,7 +29,7 @@ const UNGUESSABLE_KEY_LEN: usize = 21;
 /// identity and may choose the same short key, so a short key is scoped to the guest's network. A long key is
 /// valid from any network, because retries often follow a change of network.
 ///
-/// A second hash covers the method, URL and body. Both hashes are keyed with a node secret, because they are
+/// A second hash covers the method, URL and body. Both hashes are keyed with a [secret](request_secrets), because they are
 /// stored and a body may contain a password. The body is added to the hash by the extractor that reads it
 /// (such as [`Json`](super::Json)), which axum always runs after this one.
 #[derive(Debug, Clone)]
@@ -106,10 +107,14 @@ impl FromRequestParts<App> for IdempotencyKey {
             }
             Caller::Guest(_) | Caller::Account(_) => Vec::new(),
         };
-        let secret = *app.request_secret;
+        let key_id = |secret: &[u8; 32]| {
+            truncate_to_u128(&keyed_hash(secret, &[b"key", &principal, name.as_bytes(), &network]))
+        };
+        let secret =
+            *request_secrets::for_idempotency(app, &parts.extensions, &|secret| vec![key_id(secret)]).await?;
         let target = parts.uri.path_and_query().map_or("/", |target| target.as_str());
         let keyed = Arc::new(RequestFingerprint {
-            id: truncate_to_u128(&keyed_hash(&secret, &[b"key", &principal, name.as_bytes(), &network])),
+            id: key_id(&secret),
             address: keyed_hash(&secret, &[b"request", parts.method.as_str().as_bytes(), target.as_bytes()]),
             request: OnceLock::new(),
             secret,

@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
-use marquee_cluster::queue::{QueueAnswer, QueueKey, RoomMode, RoomStatus, SaleState};
+use marquee_cluster::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState};
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::selling::use_cases;
@@ -203,7 +203,7 @@ pub fn has_scheduled_pass(app: &App, headers: &HeaderMap, id: PerformanceId) -> 
     let status = app.replica.context().spread.rooms.cached(id)?;
     (status.mode == RoomMode::Scheduled && status.sale.state == SaleState::Selling).then(|| {
         cookies::get(headers, &pass_cookie_name(status.room))
-            .and_then(|text| QueueKey::derive(&app.request_secret).verify_pass(text))
+            .and_then(|text| use_cases::queue_key(app, id).verify_pass(text))
             .is_some_and(|pass| pass.room == status.room && pass.place >= status.expired_below)
     })
 }

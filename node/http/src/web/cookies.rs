@@ -4,6 +4,7 @@ use axum::http::{HeaderMap, HeaderValue, header};
 use data_encoding::BASE64URL_NOPAD;
 use marquee_services::accounts::SessionTokens;
 
+use super::request_secrets::{self, RoutedVenue};
 use crate::App;
 
 /// Starts the name of every cookie that affects a guest's requests. Other sites under the same domain can add others.
@@ -53,10 +54,15 @@ impl VisitorId {
     pub(crate) fn generate(
         app: &App,
         headers: &HeaderMap,
+        venue: Option<RoutedVenue>,
         is_non_browser: bool,
     ) -> (Self, Option<HeaderValue>) {
         let secret: [u8; 32] = match super::dispatch::forwarding_key(headers) {
-            Some(key) => blake3::keyed_hash(&app.request_secret, &[b"new guest\0", key].concat()).into(),
+            Some(key) => blake3::keyed_hash(
+                &request_secrets::for_forwarding(app, venue),
+                &[b"new guest\0", key].concat(),
+            )
+            .into(),
             None => marquee_state::keys::random_bytes(),
         };
         let mut cookie = String::from(if is_non_browser { NON_BROWSER_PREFIX } else { "" });

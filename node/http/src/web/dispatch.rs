@@ -163,7 +163,7 @@ fn created_entity(headers: &HeaderMap) -> Option<CreatedEntity> {
 }
 
 /// Returns whether the request is for a waiting room's queue and this node has the key that the venue's leader uses.
-/// A confined box office has a key of its own.
+/// A confined box office that lacks its venue's secret has a key of its own.
 fn is_queue_served_here(app: &crate::App, found: RouteMatch<'_>, owner: Partition) -> bool {
     [routes::PERFORMANCE_QUEUE.path, routes::PAGE_QUEUE.path].contains(&found.route.path)
         && !app.is_confined_box_office()

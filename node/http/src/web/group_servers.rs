@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri};
+use axum::http::{HeaderName, HeaderValue, Method, StatusCode, Uri};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -36,6 +36,7 @@ use crate::problem::CommandDisposition;
 use crate::routing::{self, RoutingInput};
 use crate::web::redirect_reads;
 use crate::web::request_pipeline::PeerIp;
+use crate::web::request_secrets::RoutedVenue;
 use crate::web::trace_headers;
 
 /// A response body up to this size is sent in one message with its headers; a larger one is streamed.
@@ -102,10 +103,11 @@ impl GroupServers {
             Ok(reservation) => reservation,
             Err(problem) => return encode_response(problem.into_response()).await,
         };
-        let venue = requested_venue(&server, &request);
+        let body = request.body.clone();
         let Some(request) = decode_request(request) else {
             return Reply::Failed("malformed forwarded HTTP request".to_owned()).into();
         };
+        let venue = requested_venue(&server.app, &request, &body);
         let is_post = request.method() == Method::POST;
         let trace = trace_headers::read(request.headers());
         match trace::scope(Some(trace), handle_as_leader(&server, venue, request)).await {
@@ -264,8 +266,9 @@ impl FrameReceiver for SeatChangeStream {
 pub(crate) async fn handle_as_leader(
     server: &GroupServer,
     venue: u32,
-    request: Request,
+    mut request: Request,
 ) -> Result<Response, CommandDisposition> {
+    request.extensions_mut().insert(RoutedVenue(venue));
     let replica = &server.app.replica;
     let LeaderView { term, is_home, .. } = *replica.watch_leader().borrow();
     // `is_home` stays false until a newly elected leader is ready to serve. Also refuse to lead the group of
@@ -343,14 +346,10 @@ fn is_venue_elsewhere(replica: &Replica, venue: u32) -> bool {
 }
 
 /// Returns the number of the venue that a request concerns, or 0 for none.
-fn requested_venue(server: &GroupServer, request: &HttpRequest) -> u32 {
-    let Some((method, target)) = method_and_uri(request) else { return 0 };
-    let (body, app) = (request.body.as_ref(), &server.app);
-    // Headers are used only to route by session, which never yields a venue, so omit them.
-    let headers = HeaderMap::new();
-    let found = routing::find_route(&method, target.path());
+fn requested_venue(app: &App, request: &Request, body: &[u8]) -> u32 {
+    let found = routing::find_route(request.method(), request.uri().path());
     found
-        .and_then(|found| RoutingInput { found, headers: &headers, body, app }.partition())
+        .and_then(|found| RoutingInput { found, headers: request.headers(), body, app }.partition())
         .map_or(0, Partition::venue)
 }
 

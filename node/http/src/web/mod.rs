@@ -26,6 +26,7 @@ mod proxy_protocol;
 pub mod rate_limits;
 pub(crate) mod redirect_reads;
 pub(crate) mod request_pipeline;
+pub mod request_secrets;
 pub mod seller_hosts;
 pub mod server;
 pub(crate) mod shared_cache;

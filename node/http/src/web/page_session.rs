@@ -21,6 +21,7 @@ use crate::web::cookies::{self, VisitorId};
 use crate::web::csrf;
 use crate::web::page_cache::PublicPage;
 use crate::web::request_pipeline::PeerIp;
+use crate::web::request_secrets::RoutedVenue;
 use crate::web::shedding;
 
 /// The session middleware. Install it with `axum::middleware::from_fn_with_state(app, page_session::keep)`.
@@ -33,7 +34,8 @@ pub async fn session_middleware(State(app): State<App>, mut request: Request, ne
     let cost = crate::routing::request_cost(request.method(), request.uri().path());
     // Browsers name the origin of every form that they submit.
     let is_non_browser = !request.method().is_safe() && !csrf::names_sender(request.headers());
-    let visit = match load_session(&app, request.headers(), address, cost, is_non_browser).await {
+    let venue = request.extensions().get().copied();
+    let visit = match load_session(&app, request.headers(), address, cost, venue, is_non_browser).await {
         Ok(visit) => visit,
         Err(problem) => return shedding::page_rejection(problem, request.headers()),
     };
@@ -78,6 +80,7 @@ async fn load_session(
     headers: &HeaderMap,
     address: IpAddr,
     cost: u32,
+    venue: Option<RoutedVenue>,
     is_non_browser: bool,
 ) -> Result<PageSession, Problem> {
     let mut changed: Vec<HeaderValue> = Vec::new();
@@ -92,7 +95,7 @@ async fn load_session(
         });
     }
     let visitor = cookies::visitor_id(headers).unwrap_or_else(|| {
-        let (visitor, cookie) = VisitorId::generate(app, headers, is_non_browser);
+        let (visitor, cookie) = VisitorId::generate(app, headers, venue, is_non_browser);
         changed.extend(cookie);
         visitor
     });

@@ -116,7 +116,8 @@ pub(crate) async fn finish(
 
 /// Identifies the browser in a URL, without revealing the identity that owns its holds.
 fn browser_id(page_context: &PageContext) -> Option<String> {
-    let hash = hash_parts(&page_context.app, &[b"browser", &page_context.visitor?.0.to_be_bytes()]);
+    let hash =
+        hash_parts(&page_context.app.request_secret, &[b"browser", &page_context.visitor?.0.to_be_bytes()]);
     Some(format!("{:x}", truncate_hash(&hash)))
 }
 

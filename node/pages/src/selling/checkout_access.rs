@@ -85,7 +85,7 @@ pub(super) fn checkout_proof_cookie(
     checkout_cookie(
         page_context,
         id,
-        &guest_tokens::encode(checkout_proof(page_context, id)?),
+        &guest_tokens::encode(checkout_proofs(page_context, id).next()?),
         HELD_COOKIE_SECONDS,
     )
 }
@@ -151,19 +151,23 @@ fn has_missed_order(page_context: &PageContext, order: &Order) -> bool {
     let owned_hold = match order.replacement() {
         Some(_) => page_context.credentials().token == Some(order.original_secret()),
         None => {
-            page_context.checkout_proof.is_some()
-                && page_context.checkout_proof == checkout_proof(page_context, order.hold)
+            checkout_proofs(page_context, order.hold).any(|proof| page_context.checkout_proof == Some(proof))
         }
     };
     owned_hold && page_context.paid != Some(order.id)
 }
 
-fn checkout_proof(page_context: &PageContext, hold: HoldId) -> Option<Secret> {
-    let hash = hash_parts(
-        &page_context.app,
-        &[b"checkout", &hold.0.to_be_bytes(), &page_context.visitor?.0.to_be_bytes()],
-    );
-    Some(Secret(truncate_hash(&hash)))
+/// Returns the visitor's valid proofs for a hold. The first is the one to issue.
+fn checkout_proofs(page_context: &PageContext, hold: HoldId) -> impl Iterator<Item = Secret> {
+    let app = &page_context.app;
+    let secrets = app.replica.venue_secret(hold.partition()).into_iter().chain([app.request_secret.clone()]);
+    secrets.filter_map(move |secret| {
+        let hash = hash_parts(
+            &secret,
+            &[b"checkout", &hold.0.to_be_bytes(), &page_context.visitor?.0.to_be_bytes()],
+        );
+        Some(Secret(truncate_hash(&hash)))
+    })
 }
 
 /// The cookie reaches all nodes, because a browser reopens the checkout at another one when its own fails.

@@ -20,6 +20,7 @@ use marquee_http::routing::{Caching, Route, RouteFlag, find_route};
 use marquee_http::web::bookings_cookie::ORDER_COOKIE_SECONDS;
 use marquee_http::web::cookies::{self, VisitorId};
 use marquee_http::web::csrf;
+use marquee_http::web::request_secrets;
 use marquee_http::web::seller_hosts;
 use marquee_http::web::streaming::{self, HeaderFooter};
 use marquee_http::{App, Problem};
@@ -32,6 +33,7 @@ use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::support::AgentScope;
 use marquee_services::{RequestContext, SellerHost};
 use marquee_state::accounts::{Account, Role};
+use marquee_state::keys::SecretKey;
 use marquee_state::organizations::{Grant, OrganizationId, Permission};
 use marquee_texts::{Countable, Language, LinkedText, Texts};
 use serde::Deserialize;
@@ -638,13 +640,21 @@ struct SubmissionHashes {
     body: [u8; 32],
 }
 
+impl SubmissionHashes {
+    fn key(&self) -> RequestKey {
+        RequestKey { id: truncate_hash(&self.id), body: truncate_hash(&self.body) }
+    }
+
+    fn content_key(&self) -> RequestKey {
+        let id = blake3::Hasher::new_keyed(&self.id).update(b"key").update(&self.body).finalize();
+        RequestKey { id: truncate_hash(id.as_bytes()), ..self.key() }
+    }
+}
+
 impl<T> PostedForm<T> {
     /// Returns the idempotency key for the form's command.
     pub(crate) fn idempotency_key(&self) -> Option<RequestKey> {
-        let key = self
-            .sent
-            .as_ref()
-            .map(|sent| RequestKey { id: truncate_hash(&sent.id), body: truncate_hash(&sent.body) });
+        let key = self.sent.as_ref().map(SubmissionHashes::key);
         audit_notes::note_key(key);
         key
     }
@@ -653,9 +663,7 @@ impl<T> PostedForm<T> {
     /// a while. Resubmitting the same content from a reloaded page then has no further effect.
     pub(crate) fn content_idempotency_key(&self) -> Option<RequestKey> {
         audit_notes::note_key(self.idempotency_key());
-        let sent = self.sent.as_ref()?;
-        let id = blake3::Hasher::new_keyed(&sent.id).update(b"key").update(&sent.body).finalize();
-        Some(RequestKey { id: truncate_hash(id.as_bytes()), body: truncate_hash(&sent.body) })
+        self.sent.as_ref().map(SubmissionHashes::content_key)
     }
 
     /// Derives a secret for the object that the form creates. A resubmission yields the same secret.
@@ -690,14 +698,17 @@ impl<T: DeserializeOwned> FromRequest<App> for PostedForm<T> {
         let RawBody(bytes) = RawBody::from_request(Request::from_parts(parts.clone(), body), app).await?;
         let mut common = CommonFormFields::default();
         // Leave the CSRF token out of the content hash, because it is masked differently on every render.
-        let mut content = form_urlencoded::Serializer::new(String::new());
-        for (name, value) in form_urlencoded::parse(&bytes) {
-            match &*name {
-                "csrf" => common.csrf = value.into_owned(),
-                "request" => common.request = value.into_owned(),
-                _other => _ = content.append_pair(&name, &value),
+        let content = {
+            let mut content = form_urlencoded::Serializer::new(String::new());
+            for (name, value) in form_urlencoded::parse(&bytes) {
+                match &*name {
+                    "csrf" => common.csrf = value.into_owned(),
+                    "request" => common.request = value.into_owned(),
+                    _other => _ = content.append_pair(&name, &value),
+                }
             }
-        }
+            content.finish()
+        };
         // In a cluster, the receiving node adds this header, so that the form can be sent again after a failover.
         if common.request.is_empty()
             && let Some(key) = parts.headers.get("idempotency-key")
@@ -705,20 +716,29 @@ impl<T: DeserializeOwned> FromRequest<App> for PostedForm<T> {
             common.request = String::from_utf8_lossy(key.as_bytes()).into_owned();
         }
         csrf::check_form(app, &caller, &parts, &common.csrf)?;
+        let principal = caller.caller().idempotency_namespace().to_be_bytes();
+        let hash = |secret: &[u8; 32]| SubmissionHashes {
+            id: hash_parts(secret, &[b"form", &principal, common.request.as_bytes()]),
+            body: hash_parts(secret, &[b"form's content", path.as_bytes(), content.as_bytes()]),
+        };
+        let mut sent = None;
+        if !common.request.is_empty() {
+            let key_ids = |secret: &SecretKey| {
+                let hashes = hash(secret);
+                vec![hashes.key().id, hashes.content_key().id]
+            };
+            let secret = request_secrets::for_idempotency(app, &parts.extensions, &key_ids).await?;
+            sent = Some(hash(&secret));
+        }
         let form = serde_urlencoded::from_bytes(&bytes)
             .map_err(|error| Problem::new(kinds::INVALID_BODY).detail(error.to_string()))?;
-        let principal = caller.caller().idempotency_namespace().to_be_bytes();
-        let sent = (!common.request.is_empty()).then(|| SubmissionHashes {
-            id: hash_parts(app, &[b"form", &principal, common.request.as_bytes()]),
-            body: hash_parts(app, &[b"form's content", path.as_bytes(), content.finish().as_bytes()]),
-        });
         Ok(Self { form, sent })
     }
 }
 
-/// Hashes length-prefixed parts, keyed with the request secret.
-pub(crate) fn hash_parts(app: &App, parts: &[&[u8]]) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new_keyed(&app.request_secret);
+/// Hashes length-prefixed parts, keyed with a request secret.
+pub(crate) fn hash_parts(secret: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
+    let mut hasher = blake3::Hasher::new_keyed(secret);
     for part in parts {
         hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
     }

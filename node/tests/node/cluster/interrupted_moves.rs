@@ -159,7 +159,7 @@ async fn interrupt_after_cutover(cluster: &mut BoxOfficeCluster, has_standby: bo
         state.ownership_epoch() == Some(1)
     };
     cluster.trio.town.wait_until("the box office has the cutover", BOX_OFFICE_NODE, owns_venue).await;
-    let order = sell_in_office_ledger(cluster).await;
+    let order = sell_in_office_ledger(cluster, "card_ok", "pi_offline").await;
     let town = &mut cluster.trio.town;
     if has_standby {
         let has_order = |app: &App| {
@@ -176,7 +176,7 @@ async fn interrupt_after_cutover(cluster: &mut BoxOfficeCluster, has_standby: bo
 }
 
 /// Sells the second seat. A request or a gateway result would follow the directory to the frozen source.
-async fn sell_in_office_ledger(cluster: &BoxOfficeCluster) -> OrderId {
+pub(super) async fn sell_in_office_ledger(cluster: &BoxOfficeCluster, card: &str, intent: &str) -> OrderId {
     let hold = HoldRequest {
         performance: cluster.on_sale.performance,
         holder: Holder::Guest(1),
@@ -187,7 +187,7 @@ async fn sell_in_office_ledger(cluster: &BoxOfficeCluster) -> OrderId {
     let buyer = Buyer { email: "ann@example.org".to_owned(), ..Buyer::default() };
     let payment = PaymentChoice {
         gateway: "sandbox".to_owned(),
-        method: "card_ok".to_owned(),
+        method: card.to_owned(),
         return_url: String::new(),
         seller: String::new(),
         connected: None,
@@ -198,7 +198,7 @@ async fn sell_in_office_ledger(cluster: &BoxOfficeCluster) -> OrderId {
     let outcome = apply_locally(office, Command::Buy { hold, buyer, payment }).await;
     let Outcome::Ordered { order, .. } = outcome else { panic!("{outcome:?}") };
     let stored = office.replica.snapshot().unwrap().ledger().unwrap().order(order).unwrap().unwrap();
-    let result = PaymentResult::Captured { intent: "pi_offline".to_owned(), amount: stored.total };
+    let result = PaymentResult::Captured { intent: intent.to_owned(), amount: stored.total };
     apply_locally(office, Command::SettlePayment { order, result }).await;
     order
 }

@@ -1,6 +1,7 @@
 //! Clusters: membership, settings, moves, repair and status.
 
 pub(crate) mod administration;
+mod box_office_moves;
 mod clocks;
 mod cluster_settings;
 mod confined_box_office;

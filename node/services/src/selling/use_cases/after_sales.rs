@@ -296,7 +296,12 @@ pub async fn correct_answers(
 /// Returns the proof of purchase, which only the checkout hands out. `secret` is the order's first secret.
 #[must_use]
 pub fn buyer_proof(node: &dyn NodeServices, order: OrderId, secret: Secret) -> Secret {
-    let (mut hasher, mut proof) = (blake3::Hasher::new_keyed(node.request_secret()), [0; 16]);
+    let venue_secret = node.replica().venue_secret(order.partition());
+    buyer_proof_under(venue_secret.as_ref().unwrap_or_else(|| node.request_secret()), order, secret)
+}
+
+fn buyer_proof_under(key: &[u8; 32], order: OrderId, secret: Secret) -> Secret {
+    let (mut hasher, mut proof) = (blake3::Hasher::new_keyed(key), [0; 16]);
     for part in [b"buying browser".as_slice(), &order.0.to_be_bytes(), &secret.0.to_be_bytes()] {
         hasher.update(&(part.len() as u64).to_le_bytes()).update(part);
     }
@@ -307,9 +312,15 @@ pub fn buyer_proof(node: &dyn NodeServices, order: OrderId, secret: Secret) -> S
 /// Returns whether the caller has the order's token and its [`buyer_proof`], and the site supports corrections.
 #[must_use]
 pub fn may_correct_email(context: &RequestContext, order: &Order, proof: Option<Secret>) -> bool {
+    let secret = order.original_secret();
+    let is_valid = |proof| {
+        proof == buyer_proof(context.node(), order.id, secret)
+            // The order can be older than its venue's secret.
+            || proof == buyer_proof_under(context.request_secret(), order.id, secret)
+    };
     context.settings().cluster.mail.is_enabled()
         && context.replica().feature_level() >= levels::ORDER_LINES
-        && proof.is_some_and(|proof| proof == buyer_proof(context.node(), order.id, order.original_secret()))
+        && proof.is_some_and(is_valid)
         // A browser that missed the response to a correction resubmits the form with the previous token.
         && context.credentials().token.is_some_and(|token| order.has_or_had_secret(token))
 }

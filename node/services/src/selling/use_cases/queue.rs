@@ -29,7 +29,7 @@ pub async fn enter_queue(
     id: PerformanceId,
     token: Option<&str>,
 ) -> Result<(QueueAnswer, Arc<RoomStatus>), Problem> {
-    let key = QueueKey::derive(context.request_secret());
+    let key = queue_key(context.node(), id);
     let verify = |text: &str| key.verify_token(text).ok_or_else(|| Problem::new(kinds::QUEUE_TOKEN_INVALID));
     let token = token.map(verify).transpose()?;
     let status = room_status(context.node(), id, token.map(|token| token.room)).await?;
@@ -82,7 +82,7 @@ pub async fn admit_hold(
     let is_over_limit = load.is_over_purchase_limit();
     let problem = match waiting_room::check_gate(
         context.replica(),
-        &QueueKey::derive(context.request_secret()),
+        &queue_key(context.node(), performance),
         request,
     )? {
         Verdict::Allow(_) if is_over_limit && context.replica().feature_level() < levels::WAITING_ROOMS => {
@@ -109,6 +109,15 @@ pub async fn admit_hold(
         load.record_rejection(WorkClass::NewHolds);
     }
     Err(problem)
+}
+
+/// Returns the key for the tokens and passes of a performance's room.
+#[must_use]
+pub fn queue_key(node: &dyn NodeServices, performance: PerformanceId) -> QueueKey {
+    QueueKey::for_venue(
+        node.request_secret(),
+        node.replica().venue_secret(performance.partition()).as_deref(),
+    )
 }
 
 /// Returns the identity that owns a new place. A guest without a cookie gets a random one.
