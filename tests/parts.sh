@@ -91,6 +91,11 @@ part_benchmarks() {
   check "benchmarks and cluster tests of an on-sale" simulations/speed/run.py "$bin/marquee" --turns 1 --scale 0.01
   check "benchmarks: a chain after years" simulations/speed/chain.py "$bin/marquee" --scale 0.0003
   check "benchmarks: past seasons" simulations/speed/past_seasons.py "$bin/marquee" --scale 0.01
+  if can_partition; then
+    check "benchmarks: opening and closing a box office" "$bin/boxoffice" switch --orders 1000 --switches 3
+  else
+    skip "a slow uplink needs root and network namespaces"
+  fi
   check "benchmarks: seat map frame rate" node tests/browser/src/frames.js --seconds 1
   check "benchmarks: page speed" node tests/browser/src/page-speed.js --runs 1 organizer-office
   check "benchmarks: QR decoder comparison" node tests/browser/src/qr-benchmark.js --frames 10

@@ -1,4 +1,5 @@
-//! Tests that a box office sells and scans while offline, and measures the resources it needs.
+//! Tests that a box office sells and scans while offline, and measures the resources it needs and how long it
+//! takes to open and close.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -8,7 +9,7 @@ use std::time::Duration;
 use anyhow::ensure;
 use clap::{Parser, Subcommand, value_parser};
 use marquee_simulations::fleet::Executable;
-use marquee_simulations::fleet::office::{self, VenueLocation, partition, resources};
+use marquee_simulations::fleet::office::{self, VenueLocation, partition, resources, switching};
 use marquee_simulations::load::audit::Findings;
 use marquee_simulations::node;
 
@@ -63,6 +64,18 @@ enum BoxOfficeTest {
         /// Scans per second, sent without waiting for earlier responses. One scanner is limited to 200.
         #[arg(long, default_value_t = 100, value_parser = value_parser!(u32).range(1..=200))]
         rate: u32,
+    },
+    /// Move a venue to the box office and back over a slow uplink, while a till sells at the box office.
+    Switch {
+        /// Number of till orders that the venue has before the first move.
+        #[arg(long, default_value_t = 100_000)]
+        orders: u32,
+        /// The box office's uplink, in kbit/s. Both standby replicas share it.
+        #[arg(long, default_value_t = 10_000, value_parser = value_parser!(u32).range(100..))]
+        uplink_kbit: u32,
+        /// Number of moves. A third one reopens the box office while it still deletes its old copy.
+        #[arg(long, default_value_t = 2)]
+        switches: u32,
     },
 }
 
@@ -120,6 +133,15 @@ async fn run(options: Options) -> anyhow::Result<bool> {
                 false => write_resource_report(&report, rate, &mut out)?,
             }
         }
+        BoxOfficeTest::Switch { orders, uplink_kbit, switches } => {
+            let report = switching::measure(&fleet, orders, uplink_kbit, switches).await?;
+            is_right = report.findings.is_clean();
+            if options.json {
+                writeln!(out, "{}", serde_json::to_string(&report)?)?;
+            } else {
+                write_switching_report(&report, &mut out)?;
+            }
+        }
     }
     office::verify(fleet).await?;
     if !options.json {
@@ -165,6 +187,15 @@ fn write_resource_report(report: &resources::Report, rate: u32, out: &mut impl W
     writeln!(out, "restart after          first response   first sale  clock skew")?;
     for resources::RestartResult { after, answer_ms, sale_ms, ahead_minutes } in &report.restarts {
         writeln!(out, "{after:24} {answer_ms:>9} ms {sale_ms:>9} ms {ahead_minutes:>+7} min")?;
+    }
+    write_findings(&report.findings, 0, out)
+}
+
+fn write_switching_report(report: &switching::Report, out: &mut impl Write) -> std::io::Result<()> {
+    writeln!(out, "switch    duration     frozen  slowest sale  sales")?;
+    for switching::Switch { is_opening, seconds, frozen_ms, slowest_sale_ms, sales, .. } in &report.switches {
+        let name = if *is_opening { "opening" } else { "closing" };
+        writeln!(out, "{name} {seconds:>8.1} s {frozen_ms:>7} ms {slowest_sale_ms:>10} ms {sales:>6}")?;
     }
     write_findings(&report.findings, 0, out)
 }

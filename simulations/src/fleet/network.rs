@@ -167,6 +167,14 @@ impl FleetNetwork {
         run_in_namespace(pid, "nft", &format!("add rule ip cut lost ip saddr {from} drop"))
     }
 
+    /// Limits what the namespace of process `pid` sends, like a router that queues packets for up to 100 ms.
+    pub(super) fn limit_uplink(&self, pid: u32, kbit_per_second: u32) -> anyhow::Result<()> {
+        ensure!(self.can_cut_links(), "cannot limit a link without network namespaces");
+        let queue =
+            format!("qdisc add dev eth0 root tbf rate {kbit_per_second}kbit burst 16kb latency 100ms");
+        run_in_namespace(pid, "tc", &queue)
+    }
+
     /// Stops dropping packets to the namespace of process `pid`.
     pub(super) fn heal(&self, pid: u32) -> anyhow::Result<()> {
         if !self.can_cut_links() {

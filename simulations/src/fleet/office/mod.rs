@@ -1,11 +1,12 @@
 //! A box office and two regional nodes as real processes. [`partition`] tests selling during a network partition,
-//! and [`resources`] measures the box office's resource needs.
+//! [`resources`] measures the box office's resource needs, and [`switching`] a venue's moves over a slow uplink.
 //!
 //! Operators and organizers use a regional node. Only clerks and scanners use the box office.
 
 pub(super) mod client;
 pub mod partition;
 pub mod resources;
+pub mod switching;
 mod venue;
 
 use std::path::Path;

@@ -11,7 +11,7 @@ use crate::fleet::{Fleet, PASSWORD, poll_until};
 use crate::load::audit::{Findings, read_back};
 use crate::load::customer::{AcquiredSeats, CustomerTask, PurchaseParams};
 use crate::load::session::Session;
-use crate::venue_setup::LoadTestVenue;
+use crate::venue_setup::{Hall, LoadTestVenue};
 
 const CLERK_NAME: &str = "Ada";
 
@@ -20,6 +20,8 @@ pub(super) struct TestVenue {
     pub(super) venue: String,
     pub(super) performance: String,
     organizer: Session,
+    stage: LoadTestVenue,
+    hall: Hall,
 }
 
 /// An acknowledged single-seat sale.
@@ -45,7 +47,7 @@ impl TestVenue {
         let performance =
             stage.add_performances(&mut organizer, &hall, 1).await?.pop().context("no performance")?;
         let venue = stage.venue().to_owned();
-        let mut house = Self { venue: venue.clone(), performance, organizer };
+        let mut house = Self { venue: venue.clone(), performance, organizer, stage, hall };
         house.add_clerk(&venue).await?;
 
         let mut operator = fleet.operator(REGIONAL_NODE).await?;
@@ -60,6 +62,19 @@ impl TestVenue {
         poll_until("the venue's move", has_moved).await?;
         fleet.wait_for_performance(&house.performance).await?;
         Ok(house)
+    }
+
+    /// Puts further performances on sale in the hall, and returns their ids.
+    pub(super) async fn add_performances(
+        &mut self,
+        fleet: &Fleet,
+        count: u32,
+    ) -> anyhow::Result<Vec<String>> {
+        let performances = self.stage.add_performances(&mut self.organizer, &self.hall, count).await?;
+        for performance in &performances {
+            fleet.wait_for_performance(performance).await?;
+        }
+        Ok(performances)
     }
 
     /// Creates a branch with a clerk in the group of node `member`, and allots half of the seats to it.
@@ -120,6 +135,14 @@ impl SalesChannel {
         let till = string_at(&clerk.get(&office).await?, "/tills/0/id")?;
         clerk.post(&format!("/v1/tills/{till}/opening"), &json!({"currency": "USD", "float": 0})).await?;
         Ok(Self::Till(clerk, till))
+    }
+
+    /// Returns the same channel with a new connection to the node at `address`.
+    pub(super) fn for_node(&self, address: SocketAddr) -> Self {
+        match self {
+            Self::Till(clerk, till) => Self::Till(clerk.for_node(address), till.clone()),
+            Self::Web(guest) => Self::Web(guest.for_node(address)),
+        }
     }
 
     /// Sells the best available seat.
