@@ -207,6 +207,34 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn lost_counters(&self, performance: PerformanceId) -> Result<Vec<RangeInclusive<u64>>, FatalError> {
+        let ranges = self.possibly_lost_counters(performance)?;
+        if ranges.is_empty() {
+            return Ok(ranges);
+        }
+        let mut existing = BTreeSet::new();
+        let index = self.state.open_table(self.names.performance_orders())?;
+        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
+        for row in index.range::<&PairKey>(&first..=&last)?.inspect(count_key) {
+            let id = OrderId(split_pair(row?.0.value()).1);
+            if ranges.iter().any(|range| range.contains(&id.counter()))
+                && let Some(order) = self.order(id)?
+                && order.tickets.iter().any(|ticket| ticket.status != TicketStatus::Pending)
+            {
+                existing.insert(id.counter());
+            }
+        }
+        Ok(subtract(ranges, &existing))
+    }
+
+    /// Like [`lost_counters`](Self::lost_counters), but reads no order. The ranges can therefore overlap, and include
+    /// orders that exist.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt record.
+    pub fn possibly_lost_counters(
+        &self,
+        performance: PerformanceId,
+    ) -> Result<Vec<RangeInclusive<u64>>, FatalError> {
         let rollbacks = self.rollbacks(performance.partition())?;
         let sandbox = self.with_office_table(|rows| rows.one::<LastSandboxCounter>(performance.0, 0))?;
         let mut ranges = Vec::from_iter(sandbox.map(|LastSandboxCounter(last)| 0..=last));
@@ -223,19 +251,7 @@ impl Reader<'_> {
                 ranges.push(first..=allotment.id.order(allotment.seats - 1).counter());
             }
         }
-        let mut existing = BTreeSet::new();
-        let index = self.state.open_table(self.names.performance_orders())?;
-        let (first, last) = (order_key(performance, OrderId(0)), order_key(performance, OrderId(u128::MAX)));
-        for row in index.range::<&PairKey>(&first..=&last)?.inspect(count_key) {
-            let id = OrderId(split_pair(row?.0.value()).1);
-            if ranges.iter().any(|range| range.contains(&id.counter()))
-                && let Some(order) = self.order(id)?
-                && order.tickets.iter().any(|ticket| ticket.status != TicketStatus::Pending)
-            {
-                existing.insert(id.counter());
-            }
-        }
-        Ok(subtract(ranges, &existing))
+        Ok(ranges)
     }
 }
 

@@ -13,13 +13,13 @@ use crate::accounting::{JournalEntry, JournalRow};
 use crate::campaigns::CampaignOrder;
 use crate::commerce::{StatementEntry, Transaction};
 use crate::error::FatalError;
-use crate::ids::{EventId, HoldId, OrderId, OrganizationId, PerformanceId};
+use crate::ids::{EventId, HoldId, OrderId, OrganizationId, PerformanceId, TicketId};
 use crate::imported_orders::OldBarcode;
 use crate::levels;
 use crate::migration::{TableKind, venue_from_key};
-use crate::office::door::AdmissionRules;
+use crate::office::door::{AdmissionRules, TicketAttendance};
 use crate::office::rows::{OfficeRecord, OfficeRows};
-use crate::office::till::Reservation;
+use crate::office::till::{DoorNote, Reservation};
 use crate::order::Order;
 use crate::order_extension::OrderExtension;
 use crate::packages::Renewal;
@@ -99,6 +99,17 @@ pub enum SourceRow {
     OrderExtension(OrderId, Box<OrderExtension>),
     /// A subscriber's renewal.
     Renewal(Box<Renewal>),
+    /// An order's note for door staff.
+    DoorNote(PerformanceId, OrderId, Box<DoorNote>),
+    /// The entries and exits of a ticket.
+    Scans {
+        /// The performance that they were recorded for.
+        performance: PerformanceId,
+        /// The scanned ticket.
+        ticket: TicketId,
+        /// See [`TicketAttendance::changed_at_ms`].
+        changed_at_ms: u64,
+    },
 }
 
 impl SourceRow {
@@ -140,6 +151,15 @@ impl SourceRow {
             }
             [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&Renewal::KIND) => {
                 Self::Renewal(Box::new(record::decode(bytes)?))
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&DoorNote::KIND) => {
+                let (performance, order) = performance_and_item(key)?;
+                Self::DoorNote(performance, OrderId(order), Box::new(record::decode(bytes)?))
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&TicketAttendance::KIND) => {
+                let (performance, ticket) = performance_and_item(key)?;
+                let changed_at_ms = record::decode::<TicketAttendance>(bytes)?.changed_at_ms;
+                Self::Scans { performance, ticket: TicketId(ticket), changed_at_ms }
             }
             [PERFORMANCES, key @ ..] => {
                 let terms = record::decode::<PerformanceRecord>(bytes)?.terms;
@@ -193,6 +213,8 @@ impl SourceRow {
             | Self::Reservation(_)
             | Self::OrderExtension(..)
             | Self::Renewal(_)
+            | Self::DoorNote(..)
+            | Self::Scans { .. }
             | Self::Statement { .. } => None,
             Self::Journal { row, .. } => row.order().map(|order| (order.performance, Some(order.event))),
         }
@@ -213,7 +235,16 @@ fn is_source(table: u8, key: &[u8]) -> bool {
                 | Reservation::KIND
                 | OrderExtension::KIND
                 | Renewal::KIND
+                | DoorNote::KIND
+                | TicketAttendance::KIND
         )
+}
+
+/// Splits a key of the office table whose scope is a performance.
+fn performance_and_item(key: &[u8]) -> Result<(PerformanceId, u128), FatalError> {
+    let (scope, item) = split_pair(sized(key)?);
+    // The record kind replaces the id's last byte, which is zero.
+    Ok((PerformanceId(scope & !0xff), item))
 }
 
 fn row_name(table: u8, key: &[u8]) -> Vec<u8> {

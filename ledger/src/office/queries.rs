@@ -105,6 +105,11 @@ impl Reader<'_> {
                 .is_some())
     }
 
+    /// Returns the orders of an office whose card payment a till has yet to confirm.
+    pub fn unconfirmed_sales(&self, office: OfficeId) -> Result<Vec<OrderId>, FatalError> {
+        self.read_office_records(office.0, |order, UnconfirmedSale| OrderId(order))
+    }
+
     /// Returns an order's note for door staff.
     pub fn door_note(&self, order: &Order) -> Result<DoorNote, FatalError> {
         if !self.has_office_records::<DoorNote>(order.performance.0)? {

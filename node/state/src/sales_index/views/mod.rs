@@ -5,6 +5,7 @@ pub mod campaigns;
 pub mod customers;
 pub mod disputes;
 mod door_closings;
+mod door_lists;
 pub mod extras;
 mod lookup;
 mod promo_codes;
@@ -24,7 +25,7 @@ use super::Sale;
 use super::entries::Entries;
 
 /// Raise the first byte whenever a view derives anything else from the same row. Nodes then rebuild their indexes.
-pub(super) const FORMAT: [u8; 3] = [5, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
+pub(super) const FORMAT: [u8; 3] = [6, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
 
 /// The first byte of a view's keys. The values below 3 are the index's own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,6 +82,10 @@ pub enum View {
     Schedule = 55,
     /// Door rules by their closing time.
     DoorClosings = 90,
+    /// Checksums of the rows from which a performance's door lists are built.
+    DoorChecksums = 91,
+    /// Scanned tickets by performance and the time of their last change.
+    DoorScans = 92,
     /// Limited promo codes by event and text.
     PromoCodes = 95,
     /// Imported orders by their old order numbers and barcodes.
@@ -109,6 +114,7 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             let counterpart = counterpart.and_then(|counterpart| with_same_keys(order, counterpart));
             customers::add_order(&mut entries, order, sale.scope);
             disputes::add_order(&mut entries, order, sale.scope);
+            door_lists::add_order(&mut entries, order);
             extras::add_order(&mut entries, order, sale.scope);
             totals::add_order(&mut entries, order, sale);
             season_sales::add_order(&mut entries, order, sale.scope);
@@ -120,9 +126,19 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
         (SourceRow::OrderExtension(order, extension), _) => {
             let phone = &extension.contact.phone.text;
             phones::post(&mut entries, View::OrderPhones, order.partition(), [order.0, 0], phone);
+            door_lists::add_extension(&mut entries, *order, extension);
         }
         (SourceRow::Renewal(renewal), _) => names::post_renewal(&mut entries, renewal),
-        (SourceRow::OldBarcode(old), _) => lookup::post_barcode(&mut entries, old),
+        (SourceRow::OldBarcode(old), _) => {
+            lookup::post_barcode(&mut entries, old);
+            door_lists::add_barcode(&mut entries, old);
+        }
+        (SourceRow::DoorNote(performance, order, note), _) => {
+            door_lists::add_note(&mut entries, *performance, *order, note);
+        }
+        (SourceRow::Scans { performance, ticket, changed_at_ms }, _) => {
+            door_lists::post_scans(&mut entries, *performance, *ticket, *changed_at_ms);
+        }
         (SourceRow::Reservation(hold), _) => lookup::post_reservation(&mut entries, *hold),
         (SourceRow::Campaign(order), Some(sale)) => campaigns::add_order(&mut entries, order, sale.scope),
         (SourceRow::LimitedCode { venue, event_scope, text }, _) => {
