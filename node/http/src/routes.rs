@@ -191,6 +191,9 @@ routes! {
     GET    "/v1/performances/{id}/door/names"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("performances.door.names.view") => DOOR_NAMES;
     GET    "/v1/performances/{id}/door/count"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_COUNT;
     GET    "/v1/performances/{id}/door/objections"                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_OBJECTIONS;
+    GET    "/v1/offices/{id}/door/counts"                         Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_DOOR_COUNTS;
+    GET    "/v1/offices/{id}/door/manifests"                      Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_DOOR_MANIFESTS;
+    GET    "/v1/offices/{id}/door/names"                          Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("performances.door.names.view") => OFFICE_DOOR_NAMES;
     GET    "/v1/offices/{id}/rules"                               Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_RULES;
     PUT    "/v1/offices/{id}/rules"                               Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Change("offices.rules.update") needs ServeBuyers => DOOR_RULES_PUT;
     GET    "/v1/venues/{id}/branches"                             Id       Organizer(ManageBoxOffice)  Usual Small Api  1 Never  NoStore Off    => BRANCHES;

@@ -36,7 +36,7 @@ function memoryStore() {
   return { posts: table(), manifests: table(), names: table(), uses: table(), unsent: table(), write: async (changes) => changes() };
 }
 
-/** Opens a door with a mock node, which answers scans only while it has a `verdict`. */
+/** Opens a door with a mock node of version 0.1.1, which answers scans only while it has a `verdict`. */
 async function openDoor(barcodes) {
   const node = { barcodes, revoked: [], scans: [], verdict: undefined };
   const ask = async (path, options) => {
@@ -48,8 +48,9 @@ async function openDoor(barcodes) {
     if (!node.verdict) throw new Failed();
     return node.verdict;
   };
+  const all = async (path) => (path.startsWith("/v1/offices/") ? Promise.reject(new Failed("not-found", 404)) : []);
   /** @type {[any, any, any, any]} */
-  const mocks = [{ office: OFFICE, gate: "North", picked: [] }, memoryStore(), { ask, all: async () => [] }, { set() {}, nowMs: () => NOW_MS }];
+  const mocks = [{ office: OFFICE, gate: "North", picked: [] }, memoryStore(), { ask, all }, { set() {}, nowMs: () => NOW_MS }];
   const gate = new Gate(new Lists(...mocks));
   await gate.lists.refresh();
   const scan = async (code, ...alternatives) => {

@@ -54,8 +54,8 @@ async function newVenue() {
   };
 }
 
-async function scannerAt(t, venue, gate, options) {
-  const [member, phone] = await Promise.all([venue.enrol(gate), newPhone(t, browser, node, options)]);
+async function scannerAt(t, venue, gate, { maySearch = false, ...options } = {}) {
+  const [member, phone] = await Promise.all([venue.enrol(gate, { may_search: maySearch }), newPhone(t, browser, node, options)]);
   await phone.page.goto(`/door#${member.setup.code}`);
   await phone.is("online");
   return { ...phone, member };
@@ -235,7 +235,86 @@ test("a phone loses its node in the middle of a scan, is reloaded, and reports a
   assert.doesNotMatch(JSON.stringify(await phone.kept()), /MQ1\.|Greta/);
   assert.deepEqual(await violations(page), []);
   // The phone is online before it has refreshed its lists.
-  await eventually("an incremental manifest request", async () => wifi.paths.some((path) => /since_ms=[1-9]/.test(path)));
+  await eventually("an incremental manifest request", async () => wifi.paths.some((path) => /manifests.*\.[1-9]/.test(path)));
+});
+
+test("a door's requests do not grow with its performances, and it downloads only the names that changed", async (t) => {
+  const venue = await newVenue();
+  const addDates = (count) => Promise.all(Array.from({ length: count }, () => venue.date()));
+  /** Opens the page again, which refreshes everything. Returns the distinct API paths that it requested, without versions. */
+  const refresh = async (phone) => {
+    await phone.page.goto("about:blank");
+    phone.wifi.paths.length = 0;
+    await phone.page.goto("/door");
+    await phone.is("online");
+    await phone.page.waitForFunction(() => ["counts", "manifests"].every((list) => {
+      return performance.getEntriesByType("resource").some(({ name }) => name.includes(`/door/${list}?`));
+    }));
+    return new Set(phone.wifi.paths.filter((path) => path.startsWith("/v1/")).map((path) => path.replace(/\.[^,&]*/g, "")));
+  };
+  await addDates(3);
+  await venue.sell(2);
+  const few = await refresh(await scannerAt(t, venue, "North"));
+  const [last] = await addDates(36);
+  const phone = await scannerAt(t, venue, "South", { maySearch: true });
+  const many = await refresh(phone);
+  assert.match(await phone.page.getByTestId("dates").innerText(), /40/);
+  assert.equal(many.size, few.size);
+  assert.doesNotMatch([...many].join(), /names/);
+
+  const { codes: [code] } = await venue.sell(1, last, "Lars Late");
+  const names = phone.page.waitForResponse(/door\/names/);
+  await phone.page.reload();
+  assert.deepEqual((await (await names).json()).items.map(({ performance_id }) => performance_id), [last]);
+  await eventually("the names to be stored", async () => (await phone.kept()).names.filter(({ batches }) => Object.keys(batches).length > 0).length === 2);
+
+  phone.wifi.paths.length = 0;
+  await phone.page.getByRole("searchbox").fill("Lars");
+  await phone.page.keyboard.press("Enter");
+  await phone.page.getByRole("heading", { name: "Lars Late" }).waitFor();
+  assert.equal(phone.wifi.paths.filter((path) => path.includes("/bookings?")).length, 1);
+  phone.wifi.cut();
+  assert.equal(await phone.scan(code), "admitted, alone");
+  assert.match(await said(phone.page), /Lars Late/);
+});
+
+test("a rate-limited scan is repeated; an inconclusive one is decided by the phone, and reported until the node knows its ticket", async (t) => {
+  const venue = await newVenue();
+  const { codes: [limited, unknown, elsewhere] } = await venue.sell(3);
+  const phone = await scannerAt(t, venue, "North");
+  const { page } = phone;
+  await page.evaluate(() => {
+    const { fetch } = window;
+    window.fetch = async (path, options) => {
+      if (!path.startsWith("/v1/checkins")) return fetch(path, options);
+      if (window.isLimited) {
+        window.isLimited = false;
+        return Response.json({ code: "rate-limited" }, { status: 429 });
+      }
+      if (!window.inconclusive) return fetch(path, options);
+      window.hasReported ||= path.endsWith("batch");
+      const verdict = { result: "refused", reason: "unknown", is_inconclusive: true, ...window.inconclusive };
+      return Response.json({ ...verdict, items: JSON.parse(options.body).scans?.map(() => verdict) });
+    };
+    window.isLimited = true;
+  });
+  assert.equal(await phone.scan(limited), "admitted");
+
+  await page.evaluate(() => (window.inconclusive = {}));
+  assert.deepEqual([await phone.scan(unknown), await phone.scan(unknown)], ["admitted, alone", "used, alone"]);
+  await page.evaluate(() => (window.inconclusive = { first_at: new Date().toISOString(), first_gate: "South" }));
+  assert.equal(await phone.scan(elsewhere), "used, alone");
+  await phone.reconnect();
+  await page.waitForFunction(() => window.hasReported);
+  await phone.is("online", 1);
+
+  await page.evaluate(() => delete window.inconclusive);
+  await page.keyboard.press("Escape");
+  await phone.button("Settings").click();
+  await phone.button("Done").click();
+  await phone.is("online", 0);
+  assert.equal(await page.getByTestId("objection").count(), 0);
+  assert.equal((await venue.count()).admitted, 2);
 });
 
 test("the ledger and a phone that is alone say the same, whatever the phone's clock says", async (t) => {

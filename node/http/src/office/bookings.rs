@@ -26,6 +26,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::customers::contact_for_clerk;
+use super::door_sync::parse_performances;
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::phone_orders::LinkedReservation;
@@ -230,8 +231,8 @@ struct MatchedPerformance {
 #[into_params(parameter_in = Query)]
 struct BookingSearchQuery {
     /// The performance to search in, or to search first with `all_performances`. Not needed for a booking number.
-    #[param(value_type = Option<String>)]
-    performance_id: Option<PerformanceId>,
+    /// To search in several, separate up to 200 ids by commas.
+    performance_id: Option<String>,
     /// A booking or invoice number, an imported order's number or barcode, or a phone number, or words from a name,
     /// e-mail address or seat. Omit it to list all bookings, such as for a door list.
     q: Option<String>,
@@ -515,7 +516,11 @@ fn find_matches(
     page: &Pagination,
 ) -> Result<(Matches, Option<String>), Problem> {
     let (replica, text) = (&app.replica, sought.q.as_deref().unwrap_or_default());
-    let performance = sought.performance_id.filter(|performance| performance.office() == office);
+    let listed =
+        sought.performance_id.as_deref().map(|ids| parse_performances("performance_id", ids)).transpose()?;
+    let performances: Vec<_> =
+        listed.into_iter().flatten().map(|(id, _rest)| id).filter(|id| id.office() == office).collect();
+    let performance = performances.first().copied();
     if let Some(seat) = &sought.seat_id {
         let performance = performance.ok_or_else(|| Problem::not_found("performance"))?;
         let seat = SeatResolver::for_published(app, performance)?.map.seat_index(seat);
@@ -530,7 +535,7 @@ fn find_matches(
     // Another system's order number can also be a name, a seat or a phone number, so it does not end the search.
     let is_exact = numbered.orders.iter().any(|order| !order.is_imported());
     let is_in_scope =
-        |order: &Order| sought.all_performances == Some(true) || performance == Some(order.performance);
+        |order: &Order| sought.all_performances == Some(true) || performances.contains(&order.performance);
     numbered.orders.extend(search::find_by_phone(replica, office, text)?.into_iter().filter(is_in_scope));
     let mut listed = BTreeSet::new();
     numbered.orders.retain(|order| listed.insert(row_of(order)));
@@ -543,6 +548,11 @@ fn find_matches(
         is_first_page = cursor.is_none();
         let find = if is_per_purchase { search::find_purchases } else { search::find_in_venue };
         let (found, next) = find(replica, office, performance, text, cursor, page.limit)?;
+        (found, next.and_then(encode_cursor))
+    } else if performances.len() > 1 && !is_exact {
+        let cursor = page.decode_cursor()?;
+        is_first_page = cursor.is_none();
+        let (found, next) = search::find_in_performances(replica, &performances, text, cursor, page.limit)?;
         (found, next.and_then(encode_cursor))
     } else {
         let after = page.decode_cursor::<OrderId>()?;

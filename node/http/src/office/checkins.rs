@@ -111,6 +111,10 @@ struct CheckinResult {
     /// Attendance of the performance. Omitted if the scan was rejected before it was recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     count: Option<AttendanceBody>,
+    /// Whether an offline box office cannot judge this code, because another node may have issued it since. Decide as if
+    /// you were offline, and report the scan again until this field is missing. Omitted if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_inconclusive: bool,
 }
 
 /// A scanned ticket. The holder's fields are missing if a branch has not reported the sale yet.
@@ -192,6 +196,12 @@ impl TicketHolderInfo {
             answers: DoorAnswer::list(order),
             add_ons: DoorAddOn::list(extras),
         })
+    }
+
+    pub(super) fn remove_personal_data(&mut self) {
+        self.name.clear();
+        self.note.clear();
+        self.answers.clear();
     }
 }
 
@@ -289,6 +299,7 @@ impl CheckinResult {
             first_gate: None,
             ticket,
             count: None,
+            is_inconclusive: false,
         }
     }
 }
@@ -524,7 +535,7 @@ async fn process_scan(
     texts: Texts,
 ) -> Result<CheckinResult, Problem> {
     let ResolvedScan { form, claims, key, gate } = scan;
-    let TicketClaims { ticket, performance, serial, .. } = match claims {
+    let claims @ TicketClaims { ticket, performance, serial, .. } = match claims {
         Ok(claims) => claims,
         Err(denial) => {
             tracing::info!(%office, gate, ?denial, has_passed = form.at.is_some(), "scan rejected: invalid ticket code");
@@ -537,9 +548,7 @@ async fn process_scan(
         && !worker.may_search()
         && let Some(ScannedTicket { bearer: Some(holder), .. }) = &mut shown
     {
-        holder.name.clear();
-        holder.note.clear();
-        holder.answers.clear();
+        holder.remove_personal_data();
     }
     if form.at.is_none() && !door::admits_performance(&app.replica, &form.performance_ids, performance) {
         return Ok(CheckinResult::refused(Denial::OtherDate, shown));
@@ -559,7 +568,27 @@ async fn process_scan(
         Some(denial) => ("refused", Some(denial_name(denial))),
     };
     let (first_at, first_gate) = first.map(|first| (format_timestamp(first.at_ms), first.gate)).unzip();
-    Ok(CheckinResult { result, reason, first_at, first_gate, ticket: shown, count: Some(count.into()) })
+    let is_inconclusive =
+        form.code.as_deref().is_some_and(|code| TicketClaims::names_cluster_key(code.trim()))
+            && is_offline_box_office(app)
+            && read_ledger(&app.replica, |ledger| door::is_newer_than_ledger(ledger, &claims))?;
+    Ok(CheckinResult {
+        result,
+        reason,
+        first_at,
+        first_gate,
+        ticket: shown,
+        count: Some(count.into()),
+        is_inconclusive,
+    })
+}
+
+/// Returns whether this node is a box office that reaches no full node. It then cannot know whether its venues were
+/// taken over and sell elsewhere.
+fn is_offline_box_office(app: &App) -> bool {
+    let view = app.replica.context().views.current();
+    view.is_box_office(app.geo.local_node_id())
+        && !view.nodes().keys().any(|node| !view.is_box_office(*node) && app.is_peer_alive(*node))
 }
 
 /// Returns the ticket id, performance and serial that the ticket's current QR code would contain, for a

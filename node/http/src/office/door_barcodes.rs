@@ -2,24 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use data_encoding::BASE64URL_NOPAD;
 use marquee_ledger::command::PricedSeat;
-use marquee_ledger::packages::SeriesTicket;
-use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, TicketId};
 use marquee_services::office::old_barcodes::barcode_digest;
-use marquee_texts::Texts;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::bookings::OfficeSeat;
-use crate::selling::selection::SeatResolver;
+use super::door_manifest::Door;
+use super::door_summary::{OrderSummary, for_each_order, version_of};
 
 /// Barcodes that stand for tickets of a performance. Treat each as its ticket's code.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct DoorBarcodes {
     /// Send this as `barcodes_version` or `series_version` with the next request.
-    version: String,
+    pub(super) version: String,
     /// The tickets by digest: the first 16 bytes of the SHA-256 of the performance's id, `:` and the barcode, in
     /// base64url. Omitted if that version is current.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -42,68 +39,75 @@ struct DoorBarcodeTicket {
     serial: Option<u32>,
 }
 
+type TicketsByDigest = BTreeMap<String, DoorBarcodeTicket>;
+
 impl DoorBarcodes {
-    pub(super) fn read(
-        ledger: &Reader<'_>,
-        shop: &SeatResolver,
+    pub(super) fn of_imports(
+        door: &Door<'_>,
+        summary: &OrderSummary,
         known_version: Option<&str>,
-        texts: Texts,
-    ) -> Result<Self, FatalError> {
-        let performance = shop.performance.id;
-        let mut barcodes = ledger.old_barcodes(performance)?;
-        // A ticket never changes its barcode, so its id is enough to detect a change.
-        let version = list_version(shop, texts, barcodes.iter().map(|old| old.ticket.0.to_be_bytes()));
-        if known_version == Some(version.as_str()) {
-            return Ok(Self { version, tickets: None });
-        }
-        barcodes.sort_unstable_by_key(|old| old.ticket);
-        let mut tickets = BTreeMap::new();
-        for of_order in barcodes.chunk_by(|one, other| one.ticket.order() == other.ticket.order()) {
-            let Some(order) = ledger.order(of_order[0].ticket.order())? else { continue };
-            tickets.extend(of_order.iter().filter_map(|old| {
-                let seat = &order.tickets.get(usize::from(old.ticket.index()?))?.place;
-                let OfficeSeat { place, kind, .. } = OfficeSeat::new(shop, texts, seat);
-                let ticket =
-                    DoorBarcodeTicket { id: old.ticket, place, kind, category: seat.category, serial: None };
-                Some((barcode_digest(performance, &old.barcode), ticket))
-            }));
-        }
-        Ok(Self { version, tickets: Some(tickets) })
+    ) -> Result<Option<Self>, FatalError> {
+        let list = summary.old_barcodes.as_deref();
+        list.map(|entries| Self::new(door, entries, known_version, read_old_barcodes)).transpose()
     }
 
-    pub(super) fn for_series(
-        series: &[(SeriesTicket, PricedSeat)],
-        shop: &SeatResolver,
+    pub(super) fn of_series(
+        door: &Door<'_>,
+        summary: &OrderSummary,
         known_version: Option<&str>,
-        texts: Texts,
-    ) -> Self {
-        let entries = series.iter().map(|(entry, _seat)| format!("{}:{}", entry.barcode, entry.serial));
-        let version = list_version(shop, texts, entries);
-        let tickets = series.iter().map(|(entry, seat)| {
-            let OfficeSeat { place, kind, .. } = OfficeSeat::new(shop, texts, seat);
-            let ticket = DoorBarcodeTicket {
-                id: entry.ticket,
-                place,
-                kind,
-                category: seat.category,
-                serial: Some(entry.serial),
-            };
-            (barcode_digest(shop.performance.id, &entry.barcode), ticket)
-        });
-        Self { tickets: (known_version != Some(version.as_str())).then(|| tickets.collect()), version }
+    ) -> Result<Option<Self>, FatalError> {
+        let list = summary.series_barcodes.as_deref();
+        list.map(|entries| Self::new(door, entries, known_version, read_series_barcodes)).transpose()
+    }
+
+    pub(super) fn entry_count(&self) -> usize {
+        self.tickets.as_ref().map_or(0, BTreeMap::len)
+    }
+
+    fn new(
+        door: &Door<'_>,
+        entries_version: &str,
+        known_version: Option<&str>,
+        read: fn(&Door<'_>) -> Result<TicketsByDigest, FatalError>,
+    ) -> Result<Self, FatalError> {
+        let version = version_of(&(door.labels_version(), entries_version));
+        let tickets = (known_version != Some(version.as_str())).then(|| read(door)).transpose()?;
+        Ok(Self { version, tickets })
     }
 }
 
-fn list_version(
-    shop: &SeatResolver,
-    texts: Texts,
-    entries: impl Iterator<Item = impl AsRef<[u8]>>,
-) -> String {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(texts.language().tag().as_bytes());
-    hasher.update(&shop.performance.stamp.version.to_be_bytes());
-    for entry in entries {
-        hasher.update(entry.as_ref());
+impl DoorBarcodeTicket {
+    fn new(door: &Door<'_>, id: TicketId, seat: &PricedSeat, serial: Option<u32>) -> Self {
+        let OfficeSeat { place, kind, .. } = OfficeSeat::new(&door.shop, door.texts, seat);
+        Self { id, place, kind, category: seat.category, serial }
     }
-    BASE64URL_NOPAD.encode(&hasher.finalize().as_bytes()[..16])
+}
+
+fn read_old_barcodes(door: &Door<'_>) -> Result<TicketsByDigest, FatalError> {
+    let mut barcodes = door.ledger.old_barcodes(door.id())?;
+    barcodes.sort_unstable_by_key(|old| old.ticket);
+    let mut tickets = BTreeMap::new();
+    for of_order in barcodes.chunk_by(|one, other| one.ticket.order() == other.ticket.order()) {
+        let Some(order) = door.ledger.order(of_order[0].ticket.order())? else { continue };
+        tickets.extend(of_order.iter().filter_map(|old| {
+            let seat = &order.tickets.get(usize::from(old.ticket.index()?))?.place;
+            Some((
+                barcode_digest(door.id(), &old.barcode),
+                DoorBarcodeTicket::new(door, old.ticket, seat, None),
+            ))
+        }));
+    }
+    Ok(tickets)
+}
+
+fn read_series_barcodes(door: &Door<'_>) -> Result<TicketsByDigest, FatalError> {
+    let mut tickets = BTreeMap::new();
+    for_each_order(&door.ledger, door.id(), &mut |order| {
+        for (entry, ticket) in door.ledger.series_tickets(order)?.into_iter().zip(&order.tickets) {
+            let listed = DoorBarcodeTicket::new(door, entry.ticket, &ticket.place, Some(entry.serial));
+            tickets.insert(barcode_digest(door.id(), &entry.barcode), listed);
+        }
+        Ok(())
+    })?;
+    Ok(tickets)
 }

@@ -1,43 +1,38 @@
-//! Data that scanners download to work offline, and attendance reports for the venue.
+//! The manifest that a scanner downloads to validate a performance's tickets offline.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::extract::State;
 use data_encoding::BASE64URL_NOPAD;
-use marquee_ledger::command::PricedSeat;
-use marquee_ledger::office::door::{Denial, GatePassage, ScanProperty, UndoneScan};
-use marquee_ledger::order::TicketStatus;
-use marquee_ledger::packages::SeriesTicket;
+use marquee_cluster::replica::{Failure, Snapshot};
+use marquee_ledger::office::door::{ScanProperty, TicketAttendance};
+use marquee_ledger::read::Reader;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{PerformanceId, Refusal, TicketId};
-use marquee_services::office::{door, office_level, read_ledger};
-use marquee_services::selling::codes::TicketClaims;
+use marquee_services::office::{door, office_level};
+use marquee_state::sales_index::SalesIndex;
 use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::checkins::{AttendanceBody, ScannedTicket, TicketHolderInfo, denial_name};
+use super::checkins::denial_name;
 use super::door_barcodes::DoorBarcodes;
+use super::door_summary::{LostBookings, OrderSummary, RevokedTicket, version_of};
 use super::fields::RequestLanguage;
 use super::staff::{StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Id, PagedList, Pagination, Query};
+use crate::extract::{Id, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem, routes};
 
-/// Number of orders read per batch.
-const ORDER_BATCH_SIZE: usize = 500;
 /// Number of days for which an offline scanner can apply a rule that counts entries per day.
 const MANIFEST_DAYS: usize = 32;
 
 pub(super) fn router(app: &App) -> Routes {
-    Routes::new(app)
-        .api_route(&routes::DOOR, routes!(read_door_manifest))
-        .api_route(&routes::DOOR_NAMES, routes!(list_encrypted_holders))
-        .api_route(&routes::DOOR_COUNT, routes!(read_attendance))
-        .api_route(&routes::DOOR_OBJECTIONS, routes!(list_scan_conflicts))
+    Routes::new(app).api_route(&routes::DOOR, routes!(read_door_manifest))
 }
 
 /// Everything a scanner needs to validate a performance's tickets offline. It contains no names.
@@ -45,6 +40,26 @@ pub(super) fn router(app: &App) -> Routes {
 struct DoorManifest {
     /// The ledger's time in Unix milliseconds. A scanner uses this instead of its own clock.
     now_ms: u64,
+    #[serde(flatten)]
+    #[schema(inline)]
+    lists: DoorLists,
+    #[serde(flatten)]
+    #[schema(inline)]
+    scans: DoorScans,
+}
+
+/// The tickets of a performance that were scanned.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct DoorScans {
+    /// Tickets that have already been used to enter.
+    used: Vec<UsedTicket>,
+    /// Tickets with undone scans. A ticket that is listed here but not in `used` is unused again.
+    undone: Vec<UndoneScans>,
+}
+
+/// The keys, rules, revocations and barcodes of a performance.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct DoorLists {
     /// Whether the performance is cancelled, in which case nobody is admitted.
     is_cancelled: bool,
     /// Ed25519 public keys in base64url, by the key number in ticket codes.
@@ -55,10 +70,6 @@ struct DoorManifest {
     revoked: Vec<RevokedTicket>,
     /// Bookings that a restore or takeover may have lost, and allotments closed since. Refuse their codes as `unknown`.
     lost: Vec<LostBookings>,
-    /// Tickets that have already been used to enter.
-    used: Vec<UsedTicket>,
-    /// Tickets with undone scans. A ticket that is listed here but not in `used` is unused again.
-    undone: Vec<UndoneScans>,
     /// The starts of today and the following days, in Unix milliseconds, for rules that count per day.
     day_starts_ms: Vec<u64>,
     /// Omitted if no order was ever imported for the performance.
@@ -82,26 +93,6 @@ struct DenialRule {
     to: u64,
     /// `used`, or the reason for the refusal.
     reason: &'static str,
-}
-
-/// A ticket with revoked codes.
-#[derive(Debug, Serialize, ToSchema)]
-struct RevokedTicket {
-    #[schema(value_type = String)]
-    id: TicketId,
-    /// The ticket's codes with a serial number below this are revoked. If null, all its codes are.
-    below_serial: Option<u32>,
-    reason: &'static str,
-}
-
-/// A range of bookings that do not exist, although their codes can have valid signatures. It refers to the counter in
-/// a ticket id: the 40 bits before the id's last byte.
-#[derive(Debug, Serialize, ToSchema)]
-struct LostBookings {
-    /// First counter of the range, inclusive.
-    from: u64,
-    /// Last counter of the range, inclusive.
-    to: u64,
 }
 
 /// A ticket that has been used to enter.
@@ -140,63 +131,6 @@ struct UndoneScans {
     exits: usize,
 }
 
-/// A ticket holder's details, encrypted so that only the ticket's code can decrypt them.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = SealedBearer)]
-struct EncryptedTicketHolder {
-    /// Lookup tag: the first 16 bytes of the SHA-256 of `tag:` and the code, in base64url.
-    tag: String,
-    /// A 12-byte nonce followed by the AES-256-GCM ciphertext, in base64url.
-    /// The plaintext is JSON with `name`, `place`, `kind`, `category`, `note` and any `answers` and `add_ons`.
-    /// The key is the SHA-256 of `key:` and the code.
-    sealed: String,
-}
-
-/// Attendance counts and the number of tickets sold.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = DoorTally)]
-struct AttendanceTotals {
-    #[serde(flatten)]
-    count: AttendanceBody,
-    /// Number of valid tickets.
-    sold: u32,
-}
-
-/// A ticket that an offline scanner admitted although it was invalid, or an admitted ticket of a lost branch sale.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = DoorObjection)]
-struct ScanConflict {
-    ticket: Option<ScannedTicket>,
-    /// The ticket's entries and exits, in chronological order.
-    passages: Vec<GateScan>,
-}
-
-/// An entry or exit at a gate.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = DoorPassage)]
-struct GateScan {
-    at: String,
-    gate: String,
-    is_exit: bool,
-    /// `used`, or the reason why the ledger would have refused it.
-    objection: Option<&'static str>,
-    /// The staff member who undid the scan. Omitted if the scan counts.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    undone_by: Option<String>,
-}
-
-impl GateScan {
-    fn new(passage: &GatePassage, undone: Option<&UndoneScan>) -> Self {
-        Self {
-            at: format_timestamp(passage.at_ms),
-            gate: passage.gate.clone(),
-            is_exit: passage.is_exit,
-            objection: passage.objection.map(denial_name),
-            undone_by: undone.map(|undone| undone.by.clone()),
-        }
-    }
-}
-
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ManifestQuery {
@@ -225,44 +159,211 @@ async fn read_door_manifest(
 ) -> Result<axum::Json<DoorManifest>, Problem> {
     let gate =
         who.authorize(&app, id.office(), StaffPermission::Scanning)?.resolve_gate(query.gate.as_deref())?;
-    run_blocking_read(move || build_manifest(&app, id, &gate, &query, texts)).await
+    run_blocking_read(move || {
+        let state = DoorState::read(&app)?;
+        let door = Door::open(&app, &state, id, texts)?;
+        let known = KnownVersions {
+            old_barcodes: query.barcodes_version.as_deref(),
+            series_barcodes: query.series_version.as_deref(),
+        };
+        Ok(DoorManifest {
+            now_ms: state.now_ms,
+            lists: door.lists(&gate, known)?.complete(),
+            scans: door.scans(query.since_ms.unwrap_or(0))?,
+        })
+    })
+    .await
 }
 
-/// Looks up a performance. A gift card or pass has no door.
-fn resolve_dated(app: &App, id: PerformanceId) -> Result<SeatResolver, Problem> {
-    let shop = SeatResolver::for_published_or_draft(app, id)?;
-    if shop.performance.is_undated() { Err(Refusal::UnknownPerformance.into()) } else { Ok(shop) }
+/// The ledger as of one moment, so that a response's versions match its content.
+pub(super) struct DoorState {
+    pub(super) now_ms: u64,
+    snapshot: Snapshot,
 }
 
-fn build_manifest(
-    app: &App,
-    id: PerformanceId,
-    gate: &str,
-    query: &ManifestQuery,
-    texts: Texts,
-) -> Result<DoorManifest, Problem> {
-    let (shop, now_ms) = (resolve_dated(app, id)?, app.replica.now_ms());
-    let (rules, revoked, series, old_barcodes, lost, mut scanned) = read_ledger(&app.replica, |ledger| {
-        let orders = summarize_orders(ledger, id, office_level(&app.replica, id.office()))?;
-        let read_barcodes = || DoorBarcodes::read(ledger, &shop, query.barcodes_version.as_deref(), texts);
-        Ok((
-            ledger.door_rules(id.office(), Some(id))?,
-            orders.revoked,
-            orders.series,
-            orders.has_imports.then(read_barcodes).transpose()?,
-            ledger.lost_counters(id)?,
-            ledger.scanned_tickets(id)?,
+impl DoorState {
+    pub(super) fn read(app: &App) -> Result<Self, Problem> {
+        Ok(Self { now_ms: app.replica.now_ms(), snapshot: app.replica.snapshot()? })
+    }
+}
+
+/// Reads the lists of one performance.
+pub(super) struct Door<'d> {
+    pub(super) app: &'d App,
+    pub(super) shop: SeatResolver,
+    pub(super) texts: Texts,
+    pub(super) ledger: Reader<'d>,
+    pub(super) index: SalesIndex,
+    /// The epoch of the venue's latest restore or takeover, or 0.
+    pub(super) rollback_epoch: u64,
+    now_ms: u64,
+}
+
+/// The versions of the barcode lists that a scanner has.
+#[derive(Clone, Copy)]
+pub(super) struct KnownVersions<'v> {
+    pub(super) old_barcodes: Option<&'v str>,
+    pub(super) series_barcodes: Option<&'v str>,
+}
+
+/// [`DoorLists`] without the revocations and lost bookings, which are copied only if the scanner needs them.
+pub(super) struct PreparedLists {
+    lists: DoorLists,
+    summary: Arc<OrderSummary>,
+}
+
+impl PreparedLists {
+    /// Returns the versions of the whole, of the old barcodes and of the series barcodes. Those of missing lists are empty.
+    pub(super) fn versions(&self) -> [String; 3] {
+        let DoorLists {
+            is_cancelled,
+            keys,
+            bars,
+            revoked: _,
+            lost: _,
+            day_starts_ms,
+            old_barcodes,
+            series_barcodes,
+        } = &self.lists;
+        let [old, series] = [old_barcodes, series_barcodes]
+            .map(|list| list.as_ref().map(|list| list.version.clone()).unwrap_or_default());
+        let whole =
+            version_of(&(is_cancelled, keys, bars, day_starts_ms, &self.summary.version, &old, &series));
+        [whole, old, series]
+    }
+
+    pub(super) fn complete(self) -> DoorLists {
+        DoorLists { revoked: self.summary.revoked.clone(), lost: self.summary.lost.clone(), ..self.lists }
+    }
+}
+
+impl DoorLists {
+    /// Returns the number of entries in the lists that grow with the tickets sold.
+    pub(super) fn entry_count(&self) -> usize {
+        let barcodes = self.old_barcodes.iter().chain(&self.series_barcodes);
+        self.revoked.len() + barcodes.map(DoorBarcodes::entry_count).sum::<usize>()
+    }
+}
+
+impl DoorScans {
+    pub(super) const fn entry_count(&self) -> usize {
+        self.used.len() + self.undone.len()
+    }
+}
+
+impl<'d> Door<'d> {
+    /// Looks up a performance. A gift card or pass has no door.
+    pub(super) fn open(
+        app: &'d App,
+        state: &'d DoorState,
+        id: PerformanceId,
+        texts: Texts,
+    ) -> Result<Self, Problem> {
+        let shop = SeatResolver::for_published_or_draft(app, id)?;
+        if shop.performance.is_undated() {
+            return Err(Refusal::UnknownPerformance.into());
+        }
+        let ledger = state.snapshot.ledger()?;
+        let rollbacks = ledger.rollbacks(id.partition()).map_err(Failure::from)?;
+        let rollback_epoch = rollbacks.last().map_or(0, |rollback| rollback.epoch);
+        Ok(Self {
+            app,
+            shop,
+            texts,
+            ledger,
+            index: state.snapshot.sales_index()?,
+            rollback_epoch,
+            now_ms: state.now_ms,
+        })
+    }
+
+    pub(super) fn id(&self) -> PerformanceId {
+        self.shop.performance.id
+    }
+
+    /// Returns a version of the inputs from which seats and ticket types are worded. A rollback can reuse the number
+    /// of a seat map's version, and another release can have other texts.
+    pub(super) fn labels_version(&self) -> String {
+        let map = &self.shop.map;
+        version_of(&(
+            env!("CARGO_PKG_VERSION"),
+            self.texts.language().tag(),
+            (map.hall, map.version, self.rollback_epoch),
+            &self.shop.performance.sale.concessions,
         ))
-    })?;
-    let categories: Vec<String> =
-        shop.map.map.categories.iter().map(|category| category.key.clone()).collect();
-    let schedule = shop.performance.schedule;
-    let closing_ms = schedule.default_closing_ms(office_level(&app.replica, id.office()));
-    let bars = rules
-        .for_performance(schedule.starts_at_ms, closing_ms)
-        .deny_conditions(gate, schedule.starts_at_ms, &categories)
-        .into_iter()
-        .map(|bar| {
+    }
+
+    pub(super) fn lists(&self, gate: &str, known: KnownVersions<'_>) -> Result<PreparedLists, Failure> {
+        let summary = OrderSummary::cached(self)?;
+        let keys = self.app.selling.ticket_keys().public_keys_for_venue(self.id().partition());
+        let lists = DoorLists {
+            is_cancelled: self.shop.performance.status == PerformanceStatus::Cancelled,
+            keys: keys
+                .iter()
+                .map(|(number, key)| (number.to_string(), BASE64URL_NOPAD.encode(key)))
+                .collect(),
+            bars: self.denial_rules(gate)?,
+            revoked: Vec::new(),
+            lost: Vec::new(),
+            day_starts_ms: self.day_starts_ms(MANIFEST_DAYS),
+            old_barcodes: DoorBarcodes::of_imports(self, &summary, known.old_barcodes)?,
+            series_barcodes: DoorBarcodes::of_series(self, &summary, known.series_barcodes)?,
+        };
+        Ok(PreparedLists { lists, summary })
+    }
+
+    /// Returns the tickets whose scans changed at or after `since_ms`.
+    pub(super) fn scans(&self, since_ms: u64) -> Result<DoorScans, Failure> {
+        let scanned = self.attendances(since_ms)?;
+        let today_ms = self.day_starts_ms(1).first().copied().unwrap_or(0);
+        let used = scanned.iter().filter_map(|(id, scans)| {
+            let first = scans.first_entry()?;
+            let today = scans.on_day(today_ms, u64::MAX);
+            Some(UsedTicket {
+                id: *id,
+                entries: scans.entries,
+                exits: scans.exits,
+                first_at: format_timestamp(first.at_ms),
+                first_gate: first.gate.clone(),
+                day: (today.entries > 0).then_some(DayUse {
+                    starts_ms: today_ms,
+                    entries: today.entries,
+                    entries_less_exits: today.inside,
+                }),
+            })
+        });
+        let undone = scanned.iter().filter(|(_id, scans)| !scans.undone.is_empty()).map(|(id, scans)| {
+            let exits = scans.undone.iter().filter(|undone| undone.passage.is_exit).count();
+            UndoneScans { id: *id, entries: scans.undone.len() - exits, exits }
+        });
+        Ok(DoorScans { used: used.collect(), undone: undone.collect() })
+    }
+
+    fn attendances(&self, since_ms: u64) -> Result<Vec<(TicketId, TicketAttendance)>, Failure> {
+        if since_ms > 0
+            && let Some(tickets) = self.index.tickets_scanned_since(self.id(), since_ms)?
+        {
+            return tickets
+                .into_iter()
+                .map(|ticket| Ok((ticket, self.ledger.attendance(self.id(), ticket)?)))
+                .collect();
+        }
+        let mut scanned = self.ledger.scanned_tickets(self.id())?;
+        scanned.retain(|(_id, scans)| scans.changed_at_ms >= since_ms);
+        Ok(scanned)
+    }
+
+    fn denial_rules(&self, gate: &str) -> Result<Vec<DenialRule>, Failure> {
+        let office = self.id().office();
+        let categories: Vec<String> =
+            self.shop.map.map.categories.iter().map(|category| category.key.clone()).collect();
+        let schedule = self.shop.performance.schedule;
+        let closing_ms = schedule.default_closing_ms(office_level(&self.app.replica, office));
+        let rules = self
+            .ledger
+            .door_rules(office, Some(self.id()))?
+            .for_performance(schedule.starts_at_ms, closing_ms);
+        let bars = rules.deny_conditions(gate, schedule.starts_at_ms, &categories).into_iter().map(|bar| {
             let fact = match bar.fact {
                 ScanProperty::Time => "time",
                 ScanProperty::Category => "category",
@@ -273,212 +374,16 @@ fn build_manifest(
             };
             DenialRule { fact, from: bar.from, to: bar.to, reason: denial_name(bar.denial) }
         });
-    let day_starts_ms = door::day_starts_ms(&door::venue_time_zone(&app.replica, id), now_ms, MANIFEST_DAYS);
-    let today_ms = day_starts_ms.first().copied().unwrap_or(0);
-    scanned.retain(|(_id, scans)| scans.changed_at_ms >= query.since_ms.unwrap_or(0));
-    let used = scanned.iter().filter_map(|(id, scans)| {
-        let (first, today) = (scans.first_entry()?, scans.on_day(today_ms, u64::MAX));
-        Some(UsedTicket {
-            id: *id,
-            entries: scans.entries,
-            exits: scans.exits,
-            first_at: format_timestamp(first.at_ms),
-            first_gate: first.gate.clone(),
-            day: (today.entries > 0).then_some(DayUse {
-                starts_ms: today_ms,
-                entries: today.entries,
-                entries_less_exits: today.inside,
-            }),
-        })
-    });
-    let undone = scanned.iter().filter(|(_id, scans)| !scans.undone.is_empty()).map(|(id, scans)| {
-        let exits = scans.undone.iter().filter(|undone| undone.passage.is_exit).count();
-        UndoneScans { id: *id, entries: scans.undone.len() - exits, exits }
-    });
-    Ok(DoorManifest {
-        now_ms,
-        is_cancelled: shop.performance.status == PerformanceStatus::Cancelled,
-        keys: app
-            .selling
-            .ticket_keys()
-            .public_keys_for_venue(id.partition())
-            .into_iter()
-            .map(|(number, key)| (number.to_string(), BASE64URL_NOPAD.encode(&key)))
-            .collect(),
-        bars: bars.collect(),
-        revoked,
-        lost: lost.iter().map(|range| LostBookings { from: *range.start(), to: *range.end() }).collect(),
-        used: used.collect(),
-        undone: undone.collect(),
-        day_starts_ms,
-        old_barcodes,
-        series_barcodes: (!series.is_empty())
-            .then(|| DoorBarcodes::for_series(&series, &shop, query.series_version.as_deref(), texts)),
-    })
-}
+        Ok(bars.collect())
+    }
 
-struct OrderSummary {
-    revoked: Vec<RevokedTicket>,
-    has_imports: bool,
-    series: Vec<(SeriesTicket, PricedSeat)>,
-}
-
-fn summarize_orders(
-    ledger: &marquee_ledger::read::Reader<'_>,
-    id: PerformanceId,
-    level: marquee_ledger::Level,
-) -> Result<OrderSummary, marquee_ledger::FatalError> {
-    let (mut revoked, mut has_imports, mut after) = (Vec::new(), false, None);
-    let mut series = Vec::new();
-    loop {
-        let orders = ledger.performance_orders(id, after, ORDER_BATCH_SIZE)?;
-        let Some(last) = orders.last() else { return Ok(OrderSummary { revoked, has_imports, series }) };
-        after = Some(last.id);
-        for order in &orders {
-            has_imports |= order.is_imported();
-            series.extend(
-                ledger
-                    .series_tickets(order)?
-                    .into_iter()
-                    .zip(order.tickets.iter().map(|ticket| ticket.place)),
-            );
-            let is_unpaid =
-                level >= marquee_ledger::levels::CARD_CONFIRMATION && ledger.is_unconfirmed_sale(order)?;
-            let blocked = (is_unpaid || ledger.door_note(order)?.is_blocked).then_some(Denial::Blocked);
-            // Unpaid tickets never had a code.
-            for (index, ticket) in
-                (0..).zip(&order.tickets).filter(|(_index, ticket)| ticket.status != TicketStatus::Pending)
-            {
-                let for_all = order
-                    .denial_reason(index, ticket.serial)
-                    .filter(|denial| *denial != Denial::GivenAway)
-                    .or(blocked);
-                if for_all.is_some() || ticket.serial > 0 {
-                    let below_serial = for_all.is_none().then_some(ticket.serial);
-                    revoked.push(RevokedTicket {
-                        id: order.id.ticket(index),
-                        below_serial,
-                        reason: denial_name(for_all.unwrap_or(Denial::GivenAway)),
-                    });
-                }
-            }
-        }
+    fn day_starts_ms(&self, count: usize) -> Vec<u64> {
+        door::day_starts_ms(&door::venue_time_zone(&self.app.replica, self.id()), self.now_ms, count)
     }
 }
 
-/// Get encrypted ticket holder names for offline scanning
-///
-/// `limit` counts bookings. Some codes may be missing, for example after a performance was rescheduled twice.
-/// They still admit, but without a name.
-#[utoipa::path(
-    get, operation_id = "door_names", path = routes::DOOR_NAMES.path, tag = "box office",
-    params(("id" = String, Path, description = "The performance's id"), Pagination),
-    responses((status = 200, description = "Encrypted entries, in booking order", body = PagedList<EncryptedTicketHolder>)),
-)]
-async fn list_encrypted_holders(
-    State(app): State<App>,
-    Id(id): Id<PerformanceId>,
-    who: StaffCredentials,
-    RequestLanguage(texts): RequestLanguage,
-    page: Pagination,
-) -> Result<axum::Json<PagedList<EncryptedTicketHolder>>, Problem> {
-    who.authorize(&app, id.office(), StaffPermission::Scanning)?;
-    run_blocking_read(move || {
-        let (shop, after) = (resolve_dated(&app, id)?, page.decode_cursor()?);
-        let orders = read_ledger(&app.replica, |ledger| ledger.performance_orders(id, after, page.limit))?;
-        let starts = [Some(shop.performance.schedule.starts_at_ms), shop.performance.moved_from_ms];
-        let mut items = Vec::new();
-        for order in &orders {
-            let note = read_ledger(&app.replica, |ledger| ledger.door_note(order))?;
-            let extras = app.selling.sold_extras(order)?;
-            for (index, ticket) in order.valid_tickets() {
-                // The cast is safe, because an order has at most 200 tickets.
-                let index = index as u8;
-                let content =
-                    serde_json::to_vec(&TicketHolderInfo::new(&shop, order, index, &note, &extras, texts))
-                        .map_err(|error| Problem::internal(&error))?;
-                let claims = |starts_at_ms| TicketClaims {
-                    ticket: order.id.ticket(index),
-                    performance: id,
-                    serial: ticket.serial,
-                    starts_at_ms,
-                };
-                let codes = starts
-                    .into_iter()
-                    .flatten()
-                    .flat_map(|start| app.selling.ticket_keys().all_possible_codes(&claims(start)));
-                items.extend(
-                    codes
-                        .filter_map(|code| door::encrypt_for_ticket(&code, content.clone()))
-                        .map(|(tag, sealed)| EncryptedTicketHolder { tag, sealed }),
-                );
-            }
-        }
-        Ok(PagedList::new(
-            items,
-            orders.last().filter(|_last| orders.len() == page.limit).map(|last| last.id),
-        ))
-    })
-    .await
-}
-
-/// Get a performance's attendance
-#[utoipa::path(
-    get, operation_id = "door_count", path = routes::DOOR_COUNT.path, tag = "box office",
-    params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "Totals across all gates", body = AttendanceTotals)),
-)]
-async fn read_attendance(
-    State(app): State<App>,
-    Id(id): Id<PerformanceId>,
-    who: StaffCredentials,
-) -> Result<axum::Json<AttendanceTotals>, Problem> {
-    who.authorize(&app, id.office(), StaffPermission::Scanning)?;
-    let (count, sold) = read_ledger(&app.replica, |ledger| {
-        Ok((ledger.visitors_with_conflicts(id)?, ledger.performance(id)?))
-    })?;
-    let sold = sold.ok_or(Refusal::UnknownPerformance)?;
-    Ok(axum::Json(AttendanceTotals {
-        count: count.into(),
-        sold: sold.seats.booked + sold.areas.iter().map(|area| area.booked).sum::<u32>(),
-    }))
-}
-
-/// List scan conflicts
-///
-/// Lists duplicate and cancelled tickets that a scanner admitted while it was offline. Also lists, as `unknown`, the
-/// admitted tickets of a branch's sales that are still unreported after the venue took the allotment back.
-#[utoipa::path(
-    get, operation_id = "door_objections", path = routes::DOOR_OBJECTIONS.path, tag = "box office",
-    params(("id" = String, Path, description = "The performance's id")),
-    responses((status = 200, description = "The conflicts, each with all of the ticket's scans", body = PagedList<ScanConflict>)),
-)]
-async fn list_scan_conflicts(
-    State(app): State<App>,
-    Id(id): Id<PerformanceId>,
-    who: StaffCredentials,
-    RequestLanguage(texts): RequestLanguage,
-) -> Result<axum::Json<PagedList<ScanConflict>>, Problem> {
-    who.authorize(&app, id.office(), StaffPermission::Searching)?;
-    run_blocking_read(move || {
-        let mut items = Vec::new();
-        for (ticket, used) in read_ledger(&app.replica, |ledger| ledger.scan_conflicts(id))? {
-            items.push(ScanConflict {
-                ticket: ScannedTicket::load(&app, ticket, id, texts)?,
-                passages: used
-                    .scans()
-                    .into_iter()
-                    .map(|(scan, undone)| GateScan::new(scan, undone))
-                    .collect(),
-            });
-        }
-        Ok(PagedList::new(items, None::<()>))
-    })
-    .await
-}
-
 /// Runs a read of a whole performance on the blocking pool, one at a time, so that it does not delay scans.
-async fn run_blocking_read<T: Send + 'static>(
+pub(super) async fn run_blocking_read<T: Send + 'static>(
     reading: impl FnOnce() -> Result<T, Problem> + Send + 'static,
 ) -> Result<axum::Json<T>, Problem> {
     static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

@@ -5,7 +5,8 @@
 //! - Counter: `tills`, `quotes`, `bookings`, `receipts`, and the `receipt_layout` that [`devices`] prints.
 //!   `baskets`, `products` and `vouchers` add packages, gift cards and passes.
 //! - Accounting: [`reports`] sums a venue's closings, voids and reseller sales.
-//! - Door: `checkins`, `door_rules`, and the `door_manifest` for offline scanning.
+//! - Door: `checkins`, `door_rules` and `door_attendance`. Offline scanning needs the `door_manifest` and
+//!   `door_names`, which `door_sync` keeps up to date.
 //! - Allotments: `allotments` is the venue's side, and `branches` is the branch's.
 //! - Selling offline: `nodes` opens and closes a venue's box office node.
 //!
@@ -19,9 +20,13 @@ mod branches;
 pub(crate) mod checkins;
 mod customers;
 pub mod devices;
+mod door_attendance;
 mod door_barcodes;
 mod door_manifest;
+mod door_names;
 pub(crate) mod door_rules;
+mod door_summary;
+mod door_sync;
 pub(crate) mod fields;
 mod members;
 mod nodes;
@@ -59,6 +64,9 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(checkins::router(app))
         .merge(door_rules::router(app))
         .merge(door_manifest::router(app))
+        .merge(door_names::router(app))
+        .merge(door_attendance::router(app))
+        .merge(door_sync::router(app))
         .merge(allotments::router(app))
         .merge(branches::router(app))
 }

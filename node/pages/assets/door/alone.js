@@ -5,7 +5,7 @@
  */
 
 import { bearerOf, checksSignatures, isSigned } from "./codes.js";
-import { dayUse, revocation } from "./lists.js";
+import { dayUse, encryptedHolder, revocation } from "./lists.js";
 
 /** @import { OldTicket, Seat } from "./barcodes.js" */
 /** @import { Claims } from "./codes.js" */
@@ -26,7 +26,9 @@ export async function decideAlone(lists, shown) {
   }
 
   const date = lists.post.dates.find(({ id }) => id === claims.performance);
-  const bearer = "seat" in claims ? claims.seat : await bearerOf(code, names.rows.get(claims.performance));
+  const decrypt = (/** @type {string} */ key) => bearerOf(key, (tag) => encryptedHolder(names.rows.get(claims.performance), tag));
+  // A box office lists the seats of other nodes' codes under the ticket's id.
+  const bearer = "seat" in claims ? claims.seat : ((await decrypt(code)) ?? (await decrypt(claims.ticket)));
   const ticket = { title: date?.title, starts_at: date?.starts_at ?? new Date(claims.startsAtMs).toISOString(), ...bearer };
   if (!lists.chosen().some(({ id }) => id === claims.performance)) return { result: "refused", reason: "other_date", ticket };
   const manifest = manifests.rows.get(claims.performance);

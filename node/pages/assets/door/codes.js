@@ -58,9 +58,9 @@ export async function isSigned(code, publicKey) {
   return crypto.subtle.verify("Ed25519", key, bytes.slice(CLAIMS_BYTES), message);
 }
 
-/** @type {(code: string, sealedByTag: Map<string, string> | undefined) => Promise<Bearer | undefined>} */
-export async function bearerOf(code, sealedByTag) {
-  const sealed = sealedByTag?.get(await digestOf(`tag:${code}`));
+/** @type {(code: string, findByTag: (tag: string) => string | undefined) => Promise<Bearer | undefined>} */
+export async function bearerOf(code, findByTag) {
+  const sealed = findByTag(await digestOf(`tag:${code}`));
   if (!sealed) return undefined;
   const bytes = decoded(sealed);
   const key = await crypto.subtle.importKey("raw", await sha256(`key:${code}`), "AES-GCM", false, ["decrypt"]);

@@ -8,6 +8,7 @@
 import { decideAlone } from "./alone.js";
 import { SERIES_BARCODE, findOldTicket, hasOldBarcodes } from "./barcodes.js";
 import { TICKET_PREFIX, claimsOf, randomKey, unreadableReason } from "./codes.js";
+import { downloadCounts } from "./downloads.js";
 import { Failed } from "./line.js";
 import { dayUse, joinUse } from "./lists.js";
 import { firstGenuine } from "./readings.js";
@@ -23,6 +24,7 @@ import { firstGenuine } from "./readings.js";
  * @property {string} [first_gate]
  * @property {Partial<Bearer> & {id?: string, performance_id?: string, title?: string, starts_at: string, booking_number?: string, exchanged_for?: string} | null} [ticket]
  * @property {{admitted: number, inside: number}} [count]
+ * @property {boolean} [is_inconclusive] Whether an offline box office does not know the ticket, which may have been sold elsewhere since.
  * @property {boolean} [isAlone]
  * @property {boolean} [isRepeat] Whether a used code is the one that this phone admitted moments ago.
  */
@@ -58,6 +60,12 @@ export class Gate extends EventTarget {
    * @type {Map<string, {key: string, before: Use}>}
    */
   #unanswered = new Map();
+  /**
+   * The keys of unsent scans whose report was inconclusive. The node that sold their tickets gets them only from this phone, once
+   * the box office is online again.
+   * @type {Set<string>}
+   */
+  #deferred = new Set();
   #isStopped = false;
 
   /** @param {Lists} lists */
@@ -66,7 +74,7 @@ export class Gate extends EventTarget {
     this.lists = lists;
     this.store = lists.store;
     this.pulse = this.#repeated(PULSE_MS, () => this.#pulse());
-    this.refresh = this.#repeated(REFRESH_MS, () => lists.refresh());
+    this.refresh = this.#repeated(REFRESH_MS, () => lists.refresh().then(() => this.#retryDeferred()));
   }
 
   stop() {
@@ -105,6 +113,7 @@ export class Gate extends EventTarget {
     if (this.isAlone) throw new Failed();
     const { code = "", key } = passage.form;
     await this.lists.line.ask("/v1/checkins/undo", { body: claimsOf(code) ? { code, key } : { ticket_id: passage.ticket, key } });
+    await this.store.write(() => this.store.unsent.drop((scan) => scan.form.key === key));
     if (this.lastPassage === passage) this.lastPassage = undefined;
     await Promise.all([this.refresh(), this.pulse()]);
   }
@@ -139,9 +148,12 @@ export class Gate extends EventTarget {
     // A ledger that has not heard of this ticket's last passage would let it in again.
     const asks = !this.isAlone && !this.unsent().some((scan) => scan.ticket === ticket);
     if (asks) this.#unanswered.set(attempt, { key, before });
+    const answer = asks ? await this.#ask(form, performance) : undefined;
+    // An inconclusive answer can still name an entry at another gate since the last refresh.
+    const known = answer?.first_at && use.entries === 0 ? { ...use, entries: 1, first_at: answer.first_at, first_gate: answer.first_gate } : use;
     /** @type {Verdict} */
-    const verdict = (asks && (await this.#ask(form, performance))) || {
-      ...(code ? await decideAlone(this.lists, { code, claims: claims ?? old, isExit, atMs, use }) : { result: "undecided", reason: "no_line" }),
+    const verdict = answer && !answer.is_inconclusive ? answer : {
+      ...(code ? await decideAlone(this.lists, { code, claims: claims ?? old, isExit, atMs, use: known }) : { result: "undecided", reason: "no_line" }),
       isAlone: true,
     };
     const { id = ticket, performance_id = performance } = verdict.ticket ?? {};
@@ -200,10 +212,10 @@ export class Gate extends EventTarget {
   /** Reports what is unsent and reads the counts; the gate is alone for as long as that fails. */
   async #pulse() {
     try {
-      while (this.unsent().length > 0) await this.#report(this.unsent().slice(0, BATCH_MAX));
-      for (const { id } of this.lists.chosen()) {
-        this.counts.set(id, await this.lists.line.ask(`/v1/performances/${id}/door/count`, { waitMs: PULSE_MS }));
-      }
+      const due = () => this.unsent().filter(({ form }) => !this.#deferred.has(form.key));
+      while (due().length > 0) await this.#report(due().slice(0, BATCH_MAX));
+      const ids = this.lists.chosen().map(({ id }) => id);
+      for (const count of await downloadCounts(this.lists, ids, PULSE_MS)) this.counts.set(count.performance_id, count);
     } catch (error) {
       if (error instanceof Failed) this.isAlone = true;
       throw error;
@@ -212,14 +224,28 @@ export class Gate extends EventTarget {
     this.isAlone = false;
   }
 
+  /** Reports the oldest deferred scan again. If the node can decide it now, the next pulse reports the others. */
+  async #retryDeferred() {
+    const oldest = this.unsent().find(({ form }) => this.#deferred.has(form.key));
+    if (!oldest) return;
+    await this.#report([oldest]);
+    if (!this.unsent().includes(oldest)) this.#deferred.clear();
+  }
+
   /** @param {Unsent[]} scans */
   async #report(scans) {
     const { unsent, objections, write } = this.store;
     const forms = scans.map(({ form }) => form);
     /** @type {{items: Verdict[]}} */
     const { items } = await this.lists.line.ask("/v1/checkins/batch", { body: { scans: forms } });
-    const objected = forms.flatMap((form, at) => (form.is_exit || passes(items[at]) ? [] : objections.put(form.key, objection(form, items[at]))));
-    await write(() => [...objected, ...unsent.drop((scan) => scans.includes(scan))]);
+    await write(() => forms.flatMap((form, at) => {
+      if (items[at].is_inconclusive) {
+        this.#deferred.add(form.key);
+        return [];
+      }
+      const objected = form.is_exit || passes(items[at]) ? [] : [objections.put(form.key, objection(form, items[at]))];
+      return [...objected, ...unsent.drop((scan) => scan === scans[at])];
+    }));
   }
 
   /**

@@ -1,6 +1,8 @@
 /** Calls to the node that served the page. Unlike those of other pages they end in time, and never go to another node. */
 
 const WAIT_MS_USUAL = 10_000;
+/** The pauses before a rate-limited request is repeated. The first leaves a scan enough time for its response. */
+const RETRY_PAUSES_MS = [250, 750];
 const CSRF = 'meta[name="csrf-token"]';
 
 /** @typedef {{body?: object, waitMs?: number, idempotencyKey?: string, method?: string}} Asking with a body, the method is POST */
@@ -42,6 +44,12 @@ export class Line {
         await Promise.race([this.#renewSession(), new Promise((resolve) => signal.addEventListener("abort", resolve))]);
         response = await this.#send(path, asking, signal);
       }
+      // Without a key or session, this is a sign-in, whose limit lasts much longer.
+      for (const pauseMs of this.#proof.key || this.#proof.isAccount ? RETRY_PAUSES_MS : []) {
+        if (response.status !== 429) break;
+        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+        response = await this.#send(path, asking, signal);
+      }
       // A node that cannot reach the ledger answers from an old copy, which lacks the latest scans and keys.
       if (response.headers.get("warning")?.startsWith("110")) throw new Failed();
       if (response.ok) this.isLapsed = false;
@@ -57,11 +65,14 @@ export class Line {
     }
   }
 
-  /** @param {string} path of a list, all pages of which are read */
-  async all(path) {
+  /**
+   * @param {string} path of a list, all pages of which are read
+   * @param {Asking} [asking]
+   */
+  async all(path, asking) {
     const items = [];
     for (let cursor = ""; ; ) {
-      const page = await this.ask(`${path}?limit=200${cursor}`);
+      const page = await this.ask(`${path}${path.includes("?") ? "&" : "?"}limit=200${cursor}`, asking);
       items.push(...page.items);
       if (!page.next) return items;
       cursor = `&cursor=${page.next}`;

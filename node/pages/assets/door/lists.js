@@ -1,5 +1,7 @@
 /** What a phone takes along so that it can go on alone: the venue's dates, and of the chosen ones manifests, used tickets and names. */
 
+import { downloadManifests, downloadNames } from "./downloads.js";
+
 /** @import { Clock } from "./clock.js" */
 /** @import { Line } from "./line.js" */
 /** @import { Change, Store } from "./store.js" */
@@ -17,6 +19,8 @@
 /**
  * @typedef {object} Manifest
  * @property {number} now_ms
+ * @property {string} [sync_token]
+ * @property {string | null} [names_version] The version of the names on the node, if it has one.
  * @property {boolean} is_cancelled
  * @property {Record<string, string>} keys
  * @property {{fact: string, from: number, to: number, reason: string}[]} bars
@@ -25,6 +29,11 @@
  * @property {number[]} [day_starts_ms]
  * @property {import("./barcodes.js").OldBarcodes} [old_barcodes]
  * @property {import("./barcodes.js").OldBarcodes} [series_barcodes]
+ */
+/**
+ * @typedef {object} Names The encrypted ticket holders of a performance.
+ * @property {string | null} [version]
+ * @property {Record<string, Record<string, string>>} batches By tag, by the batch's version.
  */
 /** @typedef {{entries: number, exits: number}} Counts */
 /** @typedef {{starts_ms: number, entries: number, entries_less_exits: number}} DayUse */
@@ -41,9 +50,7 @@ const NEAR_MS = 4 * 60 * MINUTE_MS;
 const NIGHT_MS = 6 * 60 * MINUTE_MS;
 /** A choice holds so long after it was saved and its performance began: last night's must not turn tonight's guests away. */
 const PICKED_MS = 12 * 60 * MINUTE_MS;
-/** A scan gets its time before it is committed, so one that a manifest lacks may be older than that manifest. */
-const OVERLAP_MS = MINUTE_MS;
-/** For names the node signs every code again, so they are fetched less often than manifests. */
+/** To find the changed names, the node reads all bookings, so they are fetched less often than manifests. */
 const NAMES_MS = 3 * MINUTE_MS;
 
 /**
@@ -109,9 +116,16 @@ export function revocation({ is_cancelled, revoked }, { ticket, serial }) {
   return is_cancelled ? "cancelled" : revoked.find(({ id, below_serial }) => id === ticket && serial < (below_serial ?? Infinity))?.reason;
 }
 
+/** @type {(names: Names | undefined, tag: string) => string | undefined} */
+export function encryptedHolder(names, tag) {
+  // Version 0.1.1 stored a single map, which stays until the phone is online again.
+  if (names instanceof Map) return names.get(tag);
+  return Object.values(names?.batches ?? {}).find((batch) => tag in batch)?.[tag];
+}
+
 export class Lists {
-  /** @type {Map<string, number>} When each performance's names were fetched, by the page's timer. */
-  #namedAtMs = new Map();
+  /** When names were last fetched, by the page's timer. */
+  #namedAtMs = -Infinity;
 
   /**
    * @param {Post} post
@@ -157,8 +171,9 @@ export class Lists {
 
   async refresh() {
     await this.amend(await readOffice(this.line, this.post.office.id, this.clock));
-    for (const { id } of this.chosen()) await this.#fetchManifest(id);
-    for (const { id } of this.chosen()) await this.#fetchNames(id);
+    const chosen = this.chosen().map(({ id }) => id);
+    await this.#fetchManifests(chosen);
+    await this.#fetchNames(chosen);
     const { manifests, names, write } = this.store;
     const listed = new Set(this.post.dates.map(({ id }) => id));
     await write(() => [
@@ -168,29 +183,41 @@ export class Lists {
     ]);
   }
 
-  /** @param {string} performance */
-  async #fetchManifest(performance) {
-    const { manifests, write } = this.store;
-    const known = manifests.rows.get(performance);
-    const sinceMs = Math.max(0, (known?.now_ms ?? 0) - OVERLAP_MS);
-    const query = new URLSearchParams({ gate: this.post.gate, since_ms: String(sinceMs) });
-    if (known?.old_barcodes) query.set("barcodes_version", known.old_barcodes.version);
-    if (known?.series_barcodes) query.set("series_version", known.series_barcodes.version);
-    /** @type {Manifest & {used: (Use & {id: string})[], undone?: (Counts & {id: string})[]}} */
-    const { used, undone = [], ...manifest } = await this.line.ask(`/v1/performances/${performance}/door?${query}`);
-    if (manifest.old_barcodes) manifest.old_barcodes.tickets ??= known?.old_barcodes?.tickets;
-    if (manifest.series_barcodes) manifest.series_barcodes.tickets ??= known?.series_barcodes?.tickets;
-    /** @type {Map<string, Use>} */
-    const uses = new Map(used.map(({ id, ...use }) => [id, { ...use, performance }]));
-    for (const { id, ...counts } of undone) uses.set(id, { ...(uses.get(id) ?? { performance, entries: 0, exits: 0 }), undone: counts });
-    await write(() => [manifests.put(performance, manifest), ...[...uses].map(([id, use]) => joinUse(this.store, id, use))]);
+  /** @param {string[]} ids */
+  async #fetchManifests(ids) {
+    const { store } = this;
+    const known = new Map(store.manifests.rows);
+    const updates = await downloadManifests(this, ids);
+    await store.write(() => updates.flatMap(({ performance_id: performance, now_ms, sync_token, names_version, lists, used, undone = [] }) => {
+      const former = known.get(performance);
+      const manifest = { ...(lists ?? former), now_ms, sync_token, names_version };
+      if (manifest.old_barcodes) manifest.old_barcodes.tickets ??= former?.old_barcodes?.tickets;
+      if (manifest.series_barcodes) manifest.series_barcodes.tickets ??= former?.series_barcodes?.tickets;
+      /** @type {Map<string, Use>} */
+      const uses = new Map(used.map(({ id, ...use }) => [id, { ...use, performance }]));
+      for (const { id, ...counts } of undone) uses.set(id, { ...(uses.get(id) ?? { performance, entries: 0, exits: 0 }), undone: counts });
+      return [store.manifests.put(performance, manifest), ...[...uses].map(([id, use]) => joinUse(store, id, use))];
+    }));
   }
 
-  /** @param {string} id the performance's */
-  async #fetchNames(id) {
-    if (performance.now() - (this.#namedAtMs.get(id) ?? -Infinity) < NAMES_MS) return;
-    const items = await this.line.all(`/v1/performances/${id}/door/names`);
-    await this.store.write(() => [this.store.names.put(id, new Map(items.map(({ tag, sealed }) => [tag, sealed])))]);
-    this.#namedAtMs.set(id, performance.now());
+  /** @param {string[]} ids */
+  async #fetchNames(ids) {
+    const { manifests, names, write } = this.store;
+    const known = new Map(names.rows);
+    const isDue = performance.now() - this.#namedAtMs >= NAMES_MS;
+    /** @type {Map<string, Names>} */
+    const fetched = new Map();
+    for (const id of ids) {
+      const version = manifests.rows.get(id)?.names_version;
+      const isCurrent = version && version === known.get(id)?.version;
+      if (!known.has(id) || (isDue && !isCurrent)) fetched.set(id, { version, batches: {} });
+    }
+    if (fetched.size === 0) return;
+    for (const { performance_id: id, version, names: entries } of await downloadNames(this, [...fetched.keys()])) {
+      const batch = entries ? Object.fromEntries(entries.map(({ tag, sealed }) => [tag, sealed])) : known.get(id).batches[version];
+      fetched.get(id).batches[version] = batch;
+    }
+    await write(() => [...fetched].map(([id, row]) => names.put(id, row)));
+    if (isDue) this.#namedAtMs = performance.now();
   }
 }

@@ -5,6 +5,7 @@ import { bookingNotes } from "../office/booking-notes.js";
 import { t } from "../texts.js";
 import { findOldTicket } from "./barcodes.js";
 import { TICKET_NUMBER, TICKET_PREFIX } from "./codes.js";
+import { groupByLength } from "./downloads.js";
 import { button, dotted, form, notice, when } from "./parts.js";
 import { barcodeReadings } from "./readings.js";
 
@@ -71,8 +72,8 @@ export class Search {
   async #bookings(q) {
     const { line, post } = this.#lists;
     /** @type {{items: Booking[], next: string | null}[]} */
-    const pages = await Promise.all(this.#lists.chosen().map(({ id }) => {
-      return line.ask(`/v1/offices/${post.office.id}/bookings?${new URLSearchParams({ q, performance_id: id, limit: String(FOUND_MAX) })}`);
+    const pages = await Promise.all(groupByLength(this.#lists.chosen().map(({ id }) => id)).map((ids) => {
+      return line.ask(`/v1/offices/${post.office.id}/bookings?performance_id=${ids.join()}&${new URLSearchParams({ q, limit: String(FOUND_MAX) })}`);
     }));
     // A booking number is found whichever performance is asked.
     const bookings = new Map(pages.flatMap(({ items }) => items).map((booking) => [booking.id, booking]));

@@ -5,7 +5,7 @@
  */
 
 /** @import { Objection, Unsent } from "./gate.js" */
-/** @import { Manifest, Post, Use } from "./lists.js" */
+/** @import { Manifest, Names, Post, Use } from "./lists.js" */
 /** @typedef {Awaited<ReturnType<typeof openStore>>} Store */
 /** @typedef {{table: Table<any>, key: string, value?: unknown}} Change without a value, the row goes */
 
@@ -42,7 +42,7 @@ export async function openStore() {
     setups: new Table("setups"),
     /** @type {Table<Manifest>} By performance. */
     manifests: new Table("manifests"),
-    /** @type {Table<Map<string, string>>} Sealed bearers by tag, by performance. */
+    /** @type {Table<Names>} By performance. */
     names: new Table("names"),
     /** @type {Table<Use>} By ticket. */
     uses: new Table("uses"),

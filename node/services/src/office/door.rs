@@ -9,8 +9,10 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::office::door::{AdmissionRules, Denial, DoorCommand, Scan, ScanResult, ScanUndo};
 use marquee_ledger::office::till::{DeskCommand, DoorNote};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
+use marquee_ledger::order::TicketStatus;
+use marquee_ledger::read::Reader;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{OfficeId, OrderId, PerformanceId, RequestKey, TicketId};
+use marquee_ledger::{FatalError, OfficeId, OrderId, PerformanceId, RequestKey, TicketId};
 use marquee_state::catalog::entity::Schedule;
 use marquee_state::catalog::program_day;
 use marquee_state::levels;
@@ -79,6 +81,18 @@ pub fn verify_ticket_code(keys: &TicketKeys, office: OfficeId, code: &str) -> Re
     // Skip the expiry check. The performance may last for days or have been rescheduled, so the ledger decides
     // whether it is too late.
     keys.verify(code, 0).map_err(|_not_ours| Denial::Forged)
+}
+
+/// Returns whether a code describes a sale, payment or transfer that the ledger has not recorded. Branch sales do not
+/// count, because the ledger decides those by their allotment.
+pub fn is_newer_than_ledger(ledger: &Reader<'_>, claims: &TicketClaims) -> Result<bool, FatalError> {
+    let id = claims.ticket.order();
+    let Some(order) = ledger.order(id)? else {
+        let allotments = ledger.allotments(claims.performance)?;
+        return Ok(!allotments.iter().any(|allotment| allotment.id.has_order(id, allotment.seats)));
+    };
+    let ticket = claims.ticket.index().and_then(|index| order.tickets.get(usize::from(index)));
+    Ok(ticket.is_some_and(|ticket| ticket.status == TicketStatus::Pending || ticket.serial < claims.serial))
 }
 
 /// Returns whether a scanner accepts tickets for `performance`. The performance must be in `named`, or be one

@@ -127,6 +127,34 @@ pub fn find_in_performance(
     Ok((Matches::new(page.orders, reservations), page.next.map(|next| next.1)))
 }
 
+/// Where a search of several performances continues: the position of a performance, and the last order scanned in it.
+pub type ListCursor = (usize, Option<OrderId>);
+
+/// Like [`find_in_performance`], for each of `performances` in turn.
+pub fn find_in_performances(
+    replica: &Replica,
+    performances: &[PerformanceId],
+    text: &str,
+    cursor: Option<ListCursor>,
+    limit: usize,
+) -> Result<(Matches, Option<ListCursor>), Failure> {
+    let (first, mut after) = cursor.unwrap_or_default();
+    let mut all = Matches::default();
+    for (position, performance) in performances.iter().enumerate().skip(first) {
+        if all.orders.len() >= limit {
+            return Ok((all, Some((position, None))));
+        }
+        let (found, next) =
+            find_in_performance(replica, *performance, text, after.take(), limit - all.orders.len())?;
+        all.orders.extend(found.orders);
+        all.reservations.extend(found.reservations);
+        if next.is_some() {
+            return Ok((all, Some((position, next))));
+        }
+    }
+    Ok((all, None))
+}
+
 /// Returns a page of matches from the `preferred` performance, then the venue's upcoming performances, then its
 /// past ones. A page reads a bounded number of orders and performances, so it may be empty and still have a cursor.
 pub fn find_in_venue(

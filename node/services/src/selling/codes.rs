@@ -255,8 +255,18 @@ impl TicketClaims {
     /// Parses a code without verifying it, which is enough to route a request.
     #[must_use]
     pub fn parse_unverified(code: &str) -> Option<Self> {
+        Self::parse_with_key(code).map(|(claims, _key)| claims)
+    }
+
+    /// Returns whether a code names a key of the cluster, and not that of a confined box office. It is not verified.
+    #[must_use]
+    pub fn names_cluster_key(code: &str) -> bool {
+        Self::parse_with_key(code).is_some_and(|(_claims, key)| key < ConfinedOffice::PARTITION_FLAG)
+    }
+
+    fn parse_with_key(code: &str) -> Option<(Self, u32)> {
         let bytes = BASE64URL_NOPAD.decode(code.strip_prefix(PREFIX)?.as_bytes()).ok()?;
-        Self::from_bytes(bytes.first_chunk()?).map(|(claims, _key)| claims)
+        Self::from_bytes(bytes.first_chunk()?)
     }
 
     fn sign(&self, (number, signer): &(u32, SigningKey)) -> String {

@@ -23,6 +23,9 @@ use crate::cli::{CliError, output};
 /// How long `promote` waits for its takeovers, and `conflicts --settle` for the list to close.
 const TAKEOVER_WAIT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const DOOR_NOTICE: &str = "The offline box office will not know the tickets that are sold after the promotion. \
+    At its doors, each phone then decides alone on them, so two phones can admit the same ticket. \
+    Keep the door page open on those phones until the box office has reconnected and their scans are synced.\n";
 
 /// Arguments of `promote`.
 pub(super) struct PromoteArgs {
@@ -59,6 +62,9 @@ pub(super) async fn promote(
     let mut result = json!(change);
     print_text(json, &format_change(&change));
     let started = change.steps.iter().filter(|step| step.kind == "venue-taken-over").count();
+    if started > 0 {
+        print_text(json, DOOR_NOTICE);
+    }
     if change.decided && started > 0 {
         output::notice("Waiting for the takeover, and comparing the ledger with the payment gateway.");
         let takeovers = await_takeovers(client, &cluster.takeovers, started);

@@ -7,6 +7,7 @@ mod branches;
 mod contacts;
 pub(crate) mod credentials;
 mod devices;
+mod door_sync;
 mod doors;
 mod emails;
 mod exchanges;

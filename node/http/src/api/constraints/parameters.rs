@@ -56,6 +56,8 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         // Search cursors and list cursors are both base64url.
         "cursor" => matching_pattern("[A-Za-z0-9_-]+", "kgcB"),
         "after" | "order_id" => prefixed_id(OrderId::PREFIX),
+        "performance_id" if is(&routes::OFFICE_BOOKINGS) => performance_list(""),
+        "performances" if path.contains("/door/") => performance_list(r"(\.[A-Za-z0-9._-]*)?"),
         "performance_id" if path.starts_with("/v1/offices/") => prefixed_id(PerformanceId::PREFIX),
         "venue_id" if path.contains("/promo-codes/") => prefixed_id(VenueId::PREFIX),
         "q" if is_orders => json!({"maxLength": order_list::SEARCH_CHARS_MAX}),
@@ -115,6 +117,13 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "If-Match" => matching_pattern(r#"(\*|(W/)?"[0-9]+(-[0-9a-f]+)?")"#, "\"1\""),
         _any_text => return None,
     })
+}
+
+/// Performance ids that are separated by commas. Each is followed by the pattern `suffix`.
+fn performance_list(suffix: &str) -> Value {
+    let prefix = PerformanceId::PREFIX;
+    let entry = format!("{prefix}{ID_SUFFIX_PATTERN}{suffix}");
+    matching_pattern(&format!("{entry}(,{entry})*"), &format!("{prefix}01kc0000000000000000000000"))
 }
 
 fn integer_range(range: RangeInclusive<usize>) -> Value {

@@ -1,0 +1,130 @@
+//! A performance's attendance and scan conflicts.
+
+use axum::extract::State;
+use marquee_ledger::office::door::{GatePassage, UndoneScan};
+use marquee_ledger::read::Reader;
+use marquee_ledger::{FatalError, PerformanceId, Refusal};
+use marquee_services::office::read_ledger;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::checkins::{AttendanceBody, ScannedTicket, denial_name};
+use super::door_manifest::run_blocking_read;
+use super::fields::RequestLanguage;
+use super::staff::{StaffCredentials, StaffPermission};
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Id, PagedList};
+use crate::routing::Routes;
+use crate::routing::erased_handler::routes;
+use crate::{App, Problem, routes};
+
+pub(super) fn router(app: &App) -> Routes {
+    Routes::new(app)
+        .api_route(&routes::DOOR_COUNT, routes!(read_attendance))
+        .api_route(&routes::DOOR_OBJECTIONS, routes!(list_scan_conflicts))
+}
+
+/// Attendance counts and the number of tickets sold.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DoorTally)]
+pub(super) struct AttendanceTotals {
+    #[serde(flatten)]
+    count: AttendanceBody,
+    /// Number of valid tickets.
+    sold: u32,
+}
+
+impl AttendanceTotals {
+    /// Returns `None` for an unknown performance.
+    pub(super) fn read(ledger: &Reader<'_>, id: PerformanceId) -> Result<Option<Self>, FatalError> {
+        let Some(performance) = ledger.performance(id)? else { return Ok(None) };
+        Ok(Some(Self {
+            count: ledger.visitors_with_conflicts(id)?.into(),
+            sold: performance.seats.booked + performance.areas.iter().map(|area| area.booked).sum::<u32>(),
+        }))
+    }
+}
+
+/// A ticket that an offline scanner admitted although it was invalid, or an admitted ticket of a lost branch sale.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DoorObjection)]
+struct ScanConflict {
+    ticket: Option<ScannedTicket>,
+    /// The ticket's entries and exits, in chronological order.
+    passages: Vec<GateScan>,
+}
+
+/// An entry or exit at a gate.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = DoorPassage)]
+struct GateScan {
+    at: String,
+    gate: String,
+    is_exit: bool,
+    /// `used`, or the reason why the ledger would have refused it.
+    objection: Option<&'static str>,
+    /// The staff member who undid the scan. Omitted if the scan counts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    undone_by: Option<String>,
+}
+
+impl GateScan {
+    fn new(passage: &GatePassage, undone: Option<&UndoneScan>) -> Self {
+        Self {
+            at: format_timestamp(passage.at_ms),
+            gate: passage.gate.clone(),
+            is_exit: passage.is_exit,
+            objection: passage.objection.map(denial_name),
+            undone_by: undone.map(|undone| undone.by.clone()),
+        }
+    }
+}
+
+/// Get a performance's attendance
+#[utoipa::path(
+    get, operation_id = "door_count", path = routes::DOOR_COUNT.path, tag = "box office",
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "Totals across all gates", body = AttendanceTotals)),
+)]
+async fn read_attendance(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    who: StaffCredentials,
+) -> Result<axum::Json<AttendanceTotals>, Problem> {
+    who.authorize(&app, id.office(), StaffPermission::Scanning)?;
+    let totals = read_ledger(&app.replica, |ledger| AttendanceTotals::read(ledger, id))?;
+    Ok(axum::Json(totals.ok_or(Refusal::UnknownPerformance)?))
+}
+
+/// List scan conflicts
+///
+/// Lists duplicate and cancelled tickets that a scanner admitted while it was offline. Also lists, as `unknown`, the
+/// admitted tickets of a branch's sales that are still unreported after the venue took the allotment back.
+#[utoipa::path(
+    get, operation_id = "door_objections", path = routes::DOOR_OBJECTIONS.path, tag = "box office",
+    params(("id" = String, Path, description = "The performance's id")),
+    responses((status = 200, description = "The conflicts, each with all of the ticket's scans", body = PagedList<ScanConflict>)),
+)]
+async fn list_scan_conflicts(
+    State(app): State<App>,
+    Id(id): Id<PerformanceId>,
+    who: StaffCredentials,
+    RequestLanguage(texts): RequestLanguage,
+) -> Result<axum::Json<PagedList<ScanConflict>>, Problem> {
+    who.authorize(&app, id.office(), StaffPermission::Searching)?;
+    run_blocking_read(move || {
+        let mut items = Vec::new();
+        for (ticket, used) in read_ledger(&app.replica, |ledger| ledger.scan_conflicts(id))? {
+            items.push(ScanConflict {
+                ticket: ScannedTicket::load(&app, ticket, id, texts)?,
+                passages: used
+                    .scans()
+                    .into_iter()
+                    .map(|(scan, undone)| GateScan::new(scan, undone))
+                    .collect(),
+            });
+        }
+        Ok(PagedList::new(items, None::<()>))
+    })
+    .await
+}
