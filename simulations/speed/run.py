@@ -13,6 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import baskets
+import doors
 import instructions
 import order_import
 import pages
@@ -48,6 +49,7 @@ BENCHMARKS: dict[str, Callable[[Run], Figures]] = {
     "mail": purchases.measure_mail,
     "import": order_import.measure_import,
     "renewals": renewals.measure_preparation,
+    "doors": doors.measure_refresh,
     "wan": regions.measure_browser_purchase,
     "overload": purchases.measure_overload,
     "rush": rush.check_rush,
