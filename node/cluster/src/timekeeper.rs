@@ -3,7 +3,7 @@
 //! A timestamp in the future closes sales on all replicas until real time catches up, and a later entry
 //! cannot undo it. Each node therefore polls the clocks of [some peers](crate::clock_peers) every few seconds,
 //! and uses the median if its own clock is off by more than two seconds. If the system clock jumps between
-//! comparisons, time continues monotonically from the last comparison.
+//! comparisons, time continues monotonically from the last comparison, including any time that the machine sleeps.
 //!
 //! In a group with several voters, a node timestamps nothing until it has
 //! [checked the clocks](Timekeeper::watch_checked_clocks) of a quorum. This costs no availability, because the
@@ -41,6 +41,8 @@ const PEER_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time without any response after which a node falls back to its own clock, for the groups in which it is the
 /// only voter.
 const LOCAL_CLOCK_FALLBACK_DELAY: Duration = Duration::from_secs(3);
+/// An older comparison means that no peer has responded to the last two polls.
+const COMPARISON_AGE_MS_MAX: u64 = 15_000;
 /// Clocks within this tolerance count as equal.
 const CLOCK_TOLERANCE_MS: i64 = 2_000;
 /// If the clock is more than this far ahead of the last log entry and no peer is available, an operator must
@@ -53,6 +55,8 @@ const TIME_REQUEST: &[u8] = b"time";
 /// A clock that is checked against those of peers. See the module documentation.
 pub struct Timekeeper {
     system: Clock,
+    /// Milliseconds since an arbitrary start. Setting the system clock does not affect it.
+    monotonic: Clock,
     compared: Mutex<ClockCorrection>,
     /// Whether the time may be used for timestamps.
     timing: watch::Sender<ClockStatus>,
@@ -71,26 +75,22 @@ struct ClockCorrection {
     at: Option<ClockReading>,
 }
 
-/// A clock reading paired with a monotonic instant.
+/// A time paired with the monotonic clock's value at that moment.
 #[derive(Clone, Copy)]
 struct ClockReading {
-    said_ms: u64,
-    since: Instant,
+    time_ms: u64,
+    monotonic_ms: u64,
 }
 
 impl ClockReading {
-    fn new(said_ms: u64) -> Self {
-        Self { said_ms, since: Instant::now() }
+    /// Returns the time according to the monotonic clock, if the system clock has jumped since `earlier`.
+    fn time_without_jump(self, earlier: Self) -> Option<u64> {
+        let expected_ms = earlier.time_ms.saturating_add(self.ms_since(earlier));
+        (self.time_ms.abs_diff(expected_ms) > CLOCK_TOLERANCE_MS.unsigned_abs()).then_some(expected_ms)
     }
 
-    /// Returns the reading plus the monotonic time elapsed since.
-    fn now_ms(self) -> u64 {
-        self.said_ms.saturating_add(u64::try_from(self.since.elapsed().as_millis()).unwrap_or(u64::MAX))
-    }
-
-    /// Returns `clock_ms`, unless the clock has jumped since this reading.
-    fn unless_jumped(self, clock_ms: u64) -> Option<u64> {
-        (clock_ms.abs_diff(self.now_ms()) <= CLOCK_TOLERANCE_MS.unsigned_abs()).then_some(clock_ms)
+    const fn ms_since(self, earlier: Self) -> u64 {
+        self.monotonic_ms.saturating_sub(earlier.monotonic_ms)
     }
 }
 
@@ -99,8 +99,16 @@ impl Timekeeper {
     /// first comparison.
     #[must_use]
     pub fn new(system: Clock, has_peers: bool) -> Arc<Self> {
+        Self::with_monotonic_clock(system, tokio_clock(), has_peers)
+    }
+
+    /// Like [`new`](Self::new), whose monotonic clock is tokio's. That one stops while the machine sleeps, so waking
+    /// would count as a jump of the system clock.
+    #[must_use]
+    pub fn with_monotonic_clock(system: Clock, monotonic: Clock, has_peers: bool) -> Arc<Self> {
         Arc::new(Self {
             system,
+            monotonic,
             compared: Mutex::default(),
             timing: watch::Sender::new(if has_peers { ClockStatus::Comparing } else { ClockStatus::Sure }),
             checked: watch::Sender::default(),
@@ -112,8 +120,13 @@ impl Timekeeper {
     #[must_use]
     pub fn now_ms(&self) -> u64 {
         let compared = self.compared.lock();
-        let clock_ms = (self.system)().saturating_add_signed(compared.correction_ms);
-        compared.at.map_or(clock_ms, |at| at.unless_jumped(clock_ms).unwrap_or_else(|| at.now_ms()))
+        let now = self.read(compared.correction_ms);
+        compared.at.and_then(|at| now.time_without_jump(at)).unwrap_or(now.time_ms)
+    }
+
+    fn read(&self, correction_ms: i64) -> ClockReading {
+        let time_ms = (self.system)().saturating_add_signed(correction_ms);
+        ClockReading { time_ms, monotonic_ms: (self.monotonic)() }
     }
 
     /// Returns the corrected time as a [`Clock`].
@@ -123,10 +136,15 @@ impl Timekeeper {
         Arc::new(move || keeper.now_ms())
     }
 
-    /// Returns how far the peers' clocks are ahead of this machine's, in milliseconds, or 0 if they agree.
+    /// Returns how far the peers' clocks are ahead of this machine's, in milliseconds, or 0 if they agree. This
+    /// includes a jump of the system clock since the last comparison.
     #[must_use]
     pub fn correction_ms(&self) -> i64 {
-        self.compared.lock().correction_ms
+        let compared = self.compared.lock();
+        let now = self.read(compared.correction_ms);
+        let expected_ms = compared.at.and_then(|at| now.time_without_jump(at)).unwrap_or(now.time_ms);
+        let jump_ms = now.time_ms.cast_signed().wrapping_sub(expected_ms.cast_signed());
+        round_offset_ms(compared.correction_ms.saturating_sub(jump_ms))
     }
 
     /// Subscribes to whether the time may be used for timestamps.
@@ -172,15 +190,24 @@ impl Timekeeper {
         }
     }
 
-    /// Records an operator's confirmation that the clock is correct.
+    /// Records an operator's confirmation that the clock is correct. The last comparison no longer applies, unless it
+    /// is recent and the clock has not jumped since: peers that still respond outvote this clock.
     pub fn confirm(&self) {
+        let mut compared = self.compared.lock();
+        let now = self.read(compared.correction_ms);
+        let is_outdated =
+            |at| now.ms_since(at) > COMPARISON_AGE_MS_MAX || now.time_without_jump(at).is_some();
+        if compared.at.is_some_and(is_outdated) {
+            *compared = ClockCorrection::default();
+        }
+        drop(compared);
         self.timing.send_replace(ClockStatus::Sure);
     }
 
     /// Updates the correction from each peer's clock offset. It stays in effect until peers respond again.
     fn update_correction(&self, peers: &BTreeMap<NodeId, i64>) {
         let correction_ms = median_offset_ms(peers.values().copied().collect());
-        let at = Some(ClockReading::new((self.system)().saturating_add_signed(correction_ms)));
+        let at = Some(self.read(correction_ms));
         let before = std::mem::replace(&mut *self.compared.lock(), ClockCorrection { correction_ms, at });
         if before.correction_ms != correction_ms {
             if correction_ms.abs() > CLOCK_TOLERANCE_MS {
@@ -203,9 +230,17 @@ fn median_offset_ms(mut differences: Vec<i64>) -> i64 {
     differences.push(0);
     differences.sort_unstable();
     // For an even count, take the earlier median. A timestamp that is too early does no lasting harm.
-    let middle = differences[(differences.len() - 1) / 2];
-    // Round to whole seconds, so that jitter does not count as a change.
-    if middle.abs() <= CLOCK_TOLERANCE_MS { 0 } else { middle / 1_000 * 1_000 }
+    round_offset_ms(differences[(differences.len() - 1) / 2])
+}
+
+/// Rounds to whole seconds, so that jitter does not count as a change.
+const fn round_offset_ms(offset_ms: i64) -> i64 {
+    if offset_ms.saturating_abs() <= CLOCK_TOLERANCE_MS { 0 } else { offset_ms / 1_000 * 1_000 }
+}
+
+fn tokio_clock() -> Clock {
+    let start = Instant::now();
+    Arc::new(move || u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX))
 }
 
 /// Serves this machine's system time to peers.
@@ -240,11 +275,11 @@ pub async fn run_clock_sync_with_levels(
     let began = Instant::now();
     loop {
         let polled = peers();
-        let before = ClockReading::new((keeper.system)());
+        let before = keeper.read(0);
         let asked = polled.iter().map(|peer| measure_peer_offset(&*transport, *peer, &keeper.system));
         let differences: BTreeMap<_, _> =
             futures_util::future::join_all(asked).await.into_iter().flatten().collect();
-        if before.unless_jumped((keeper.system)()).is_none() {
+        if keeper.read(0).time_without_jump(before).is_some() {
             // The clock jumped during the poll, so the offsets are meaningless.
             continue;
         }
@@ -322,8 +357,8 @@ mod tests {
         hour: u64,
         peer_level: Level,
     ) -> (Arc<Timekeeper>, Arc<Dispatcher>) {
-        let started = ClockReading::new(hour * 3_600_000);
-        let clock: Clock = Arc::new(move || started.now_ms());
+        let elapsed_ms = tokio_clock();
+        let clock: Clock = Arc::new(move || hour * 3_600_000 + elapsed_ms());
         let (keeper, switch) = (Timekeeper::new(Arc::clone(&clock), true), Dispatcher::new());
         serve_time(&switch, clock);
         let transport: Arc<dyn Transport> = network.join(NodeId(node), Arc::clone(&switch));
@@ -409,6 +444,46 @@ mod tests {
         }
         set(62 * 3_600_000 + 4_000);
         assert_eq!(keeper.now_ms(), 62 * 3_600_000 + 4_000, "small drift is accepted");
+    }
+
+    /// Returns a timekeeper that has just found its clock to be `offset_ms` behind its peers, and a function that
+    /// advances its system and monotonic clocks.
+    fn compared_keeper(offset_ms: i64) -> (Arc<Timekeeper>, impl Fn(u64, u64)) {
+        let counters = [50 * 3_600_000, 0].map(|start_ms| Arc::new(AtomicU64::new(start_ms)));
+        let [system, monotonic] =
+            counters.clone().map(|counter| -> Clock { Arc::new(move || counter.load(Ordering::Relaxed)) });
+        let keeper = Timekeeper::with_monotonic_clock(system, monotonic, true);
+        keeper.update_correction(&BTreeMap::from([(NodeId(2), offset_ms), (NodeId(3), offset_ms)]));
+        (keeper, move |system_ms, monotonic_ms| {
+            counters[0].fetch_add(system_ms, Ordering::Relaxed);
+            counters[1].fetch_add(monotonic_ms, Ordering::Relaxed);
+        })
+    }
+
+    #[test]
+    fn time_asleep_counts_and_keeps_the_correction() {
+        let (keeper, advance) = compared_keeper(HOUR);
+        advance(24 * 3_600_000, 24 * 3_600_000);
+        assert_eq!((keeper.now_ms(), keeper.correction_ms()), (75 * 3_600_000, HOUR));
+    }
+
+    #[test]
+    fn a_jump_is_reported_as_a_wrong_clock_until_it_is_confirmed() {
+        let (keeper, advance) = compared_keeper(0);
+        advance(24 * 3_600_000, 0);
+        assert_eq!((keeper.now_ms(), keeper.correction_ms()), (50 * 3_600_000, -24 * HOUR));
+        keeper.confirm();
+        assert_eq!((keeper.now_ms(), keeper.correction_ms()), (74 * 3_600_000, 0));
+    }
+
+    #[test]
+    fn a_confirmation_overrides_peers_only_once_they_are_silent() {
+        let (keeper, advance) = compared_keeper(HOUR);
+        keeper.confirm();
+        assert_eq!(keeper.correction_ms(), HOUR);
+        advance(60_000, 60_000);
+        keeper.confirm();
+        assert_eq!(keeper.now_ms(), 50 * 3_600_000 + 60_000);
     }
 
     #[test]

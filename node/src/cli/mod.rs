@@ -366,8 +366,8 @@ enum BackupCommand {
 enum ClockCommand {
     /// Confirm that this machine's clock is currently correct.
     ///
-    /// A standalone node stops selling if its clock is far ahead of its last log entry, until you run this
-    /// command. The command also resets the time of the groups that this node leads, which fixes sales ending
+    /// A standalone or offline node stops selling if its clock is far ahead of its last log entry, until you run this
+    /// command. An offline node also ignores a change of its clock until then. The command also resets the time of the groups that this node leads, which fixes sales ending
     /// early after a clock ran fast.
     #[command(after_help = "Example:\n  date && marquee clock confirm --config node.toml")]
     Confirm {

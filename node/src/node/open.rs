@@ -152,7 +152,7 @@ impl Node {
             tracing::warn!(%error, "failed to encrypt the key files; will retry on the next start");
         }
 
-        let keeper = Timekeeper::new(time_source, has_peers);
+        let keeper = Timekeeper::with_monotonic_clock(time_source, boot_clock(), has_peers);
         let clock = keeper.clock();
         let spread = PublicCache::new(
             Arc::clone(&copy),
@@ -397,5 +397,17 @@ fn system_clock() -> Clock {
     Arc::new(|| {
         let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+    })
+}
+
+/// Returns a monotonic clock that keeps running while the machine sleeps.
+fn boot_clock() -> Clock {
+    #[cfg(target_os = "linux")]
+    let id = rustix::time::ClockId::Boottime;
+    #[cfg(not(target_os = "linux"))]
+    let id = rustix::time::ClockId::Monotonic;
+    Arc::new(move || {
+        let uptime = rustix::time::clock_gettime(id);
+        (uptime.tv_sec * 1_000 + uptime.tv_nsec / 1_000_000).unsigned_abs()
     })
 }
