@@ -9,8 +9,8 @@ use crate::error::{ConfigError, LoadError, TomlDocument, ValidationRule, rule};
 use crate::quotas::VisitorQuotas;
 use crate::tills::{self, TillDevices};
 use crate::{
-    Accounts, ArchiveSettings, CatalogQuotas, CredentialLifetimes, Dns, ExtendedSettings, Http, Limits,
-    Logging, Mail, Node, NodeNetwork, OrganizationSettings, Payments, Planning, PublicUrl, Region,
+    Accounts, ArchiveSettings, CatalogQuotas, CredentialLifetimes, Dns, ExtendedSettings, FailoverMode, Http,
+    Limits, Logging, Mail, Node, NodeNetwork, OrganizationSettings, Payments, Planning, PublicUrl, Region,
     RegionName, RelaySettings, Replication, Retention, SalesDefaults, Seller, Storage, Wallets, Webhooks,
     regions,
 };
@@ -159,13 +159,15 @@ impl Settings {
     }
 }
 
-/// Requires the public URL to be within the cookie domain. Browsers reject the cookie otherwise.
+/// Requires the public URL to be within the cookie domain. Browsers reject the cookie otherwise. A box office is exempt,
+/// because it should not see the shop's cookies.
 pub(crate) fn cookie_domain_rule(settings: &Settings) -> ValidationRule {
     let domain = settings.cluster.accounts.cookie_domain.as_ref();
     let host = settings.http.public_url.as_ref().map(PublicUrl::host);
     rule(
         "cluster.accounts.cookie_domain",
-        domain.is_none_or(|domain| host.is_some_and(|host| domain.contains_host(host))),
+        settings.node.group == FailoverMode::Solo
+            || domain.is_none_or(|domain| host.is_some_and(|host| domain.contains_host(host))),
         "must be the domain of every node's http.public_url",
     )
 }

@@ -13,7 +13,7 @@ use toml::{Table, Value};
 
 use self::values::SharedSettings;
 use crate::settings::cookie_domain_rule;
-use crate::{InvalidName, NotAPublicUrl, SecretSource, Settings, regions};
+use crate::{FailoverMode, InvalidName, NotAPublicUrl, SecretSource, Settings, regions};
 
 /// The sections that a confined box office receives. None of them has a secret. A section that is added later
 /// is withheld until it is listed here.
@@ -86,12 +86,21 @@ impl SettingsSource {
         self.sets_cache
     }
 
-    /// Checks that the cluster settings allow a node with this region and public URL.
+    /// Checks that the cluster settings allow a full node with this region and public URL.
     ///
     /// # Errors
     /// A description of the first violated rule.
     pub fn check_node(&self, region: &str, public_url: &str) -> Result<(), String> {
+        self.check_node_as(FailoverMode::Shared, region, public_url)
+    }
+
+    /// Like [`check_node`](Self::check_node), for a node with any `node.group`.
+    ///
+    /// # Errors
+    /// A description of the first violated rule.
+    pub fn check_node_as(&self, group: FailoverMode, region: &str, public_url: &str) -> Result<(), String> {
         let mut settings = self.settings.clone();
+        settings.node.group = group;
         settings.node.region =
             region.to_owned().try_into().map_err(|error: InvalidName| error.to_string())?;
         let url = public_url.to_owned().try_into().map_err(|error: NotAPublicUrl| error.to_string())?;
@@ -277,5 +286,6 @@ mod tests {
             source.check_node("mars", "https://tickets.example.com").unwrap_err().contains("node.region")
         );
         assert!(source.check_node("eu-west", "https://example.org").unwrap_err().contains("cookie_domain"));
+        assert_eq!(source.check_node_as(FailoverMode::Solo, "eu-west", "https://example.org"), Ok(()));
     }
 }

@@ -9,7 +9,7 @@ use toml::{Table, Value};
 
 use super::{PUBLIC_SECTIONS, embedding, secret_source};
 use crate::extended::{GATEWAY_KEY, NO_GATEWAY};
-use crate::{ByteSize, ConfigError, ExtendedSettings, Mail, PublicUrl, Settings, duration};
+use crate::{ByteSize, ConfigError, ExtendedSettings, FailoverMode, Mail, PublicUrl, Settings, duration};
 
 /// Maximum total size of the values, including their files.
 pub(super) const TOTAL_BYTES_MAX: usize = 2 << 20;
@@ -252,13 +252,26 @@ impl SharedSettings {
         Ok(())
     }
 
-    /// Checks that the settings are valid on a node with this region and public URL.
+    /// Checks that the settings are valid on a full node with this region and public URL.
     ///
     /// # Errors
     /// For the first violated rule.
     pub fn check_node(&self, region: &str, public_url: &str) -> Result<(), InvalidSetting> {
+        self.check_node_as(FailoverMode::Shared, region, public_url)
+    }
+
+    /// Like [`check_node`](Self::check_node), for a node with any `node.group`.
+    ///
+    /// # Errors
+    /// For the first violated rule.
+    pub fn check_node_as(
+        &self,
+        group: FailoverMode,
+        region: &str,
+        public_url: &str,
+    ) -> Result<(), InvalidSetting> {
         let url = PublicUrl::try_from(public_url.to_owned()).ok();
-        self.parse(region, url.as_ref(), Path::new("")).map(drop)
+        self.parse(group, region, url.as_ref(), Path::new("")).map(drop)
     }
 
     /// Returns `node` with these cluster settings, whose [files](Self::files) are in `directory`. Unknown keys are
@@ -273,17 +286,21 @@ impl SharedSettings {
         directory: &Path,
     ) -> Result<(Settings, ExtendedSettings), InvalidSetting> {
         let (parsed, parsed_extended) =
-            self.parse(node.node.region.as_str(), node.http.public_url.as_ref(), directory)?;
+            self.parse(node.node.group, node.node.region.as_str(), node.http.public_url.as_ref(), directory)?;
         Ok((Settings { cluster: parsed.cluster, ..node.clone() }, extended.with_cluster_of(&parsed_extended)))
     }
 
     fn parse(
         &self,
+        group: FailoverMode,
         region: &str,
         public_url: Option<&PublicUrl>,
         directory: &Path,
     ) -> Result<(Settings, ExtendedSettings), InvalidSetting> {
         let mut values = BTreeMap::from([("node.region".to_owned(), Value::from(region))]);
+        if group == FailoverMode::Solo {
+            values.insert("node.group".to_owned(), Value::from("solo"));
+        }
         values.extend(public_url.map(|url| ("http.public_url".to_owned(), Value::from(url.as_str()))));
         values.extend(
             self.0.iter().map(|(key, value)| (key.clone(), embedding::locate(key, value, directory))),

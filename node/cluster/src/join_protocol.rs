@@ -286,23 +286,36 @@ async fn handle_join_request(
         if !join.replicates_settings {
             return Err("this cluster replicates its settings; upgrade the joining node".to_owned());
         }
-        revision
-            .values
-            .check_node(&join.facts.region, &join.facts.http)
-            .map_err(|error| error.to_string())?;
-        let response = admit_node(replica, issuer, join).await?;
+        let violation = check_settings(&join, |group, region, url| {
+            revision.values.check_node_as(group, region, url).map_err(|error| error.to_string())
+        })?;
+        let response = admit_node(replica, issuer, join, violation).await?;
         let revision =
             if matches!(response, JoinResponse::Welcome(_)) { revision } else { revision.for_box_office() };
         return Ok(JoinResponse::WithReplicatedSettings(Box::new(response), Box::new(revision)));
     }
-    let Some(files_directory) = files_directory else { return admit_node(replica, issuer, join).await };
+    let Some(files_directory) = files_directory else { return admit_node(replica, issuer, join, None).await };
     let source = source.ok_or(
         "this member is still starting or has no configuration file to share; join through another member",
     )?;
-    source.check_node(&join.facts.region, &join.facts.http)?;
-    let response = admit_node(replica, issuer, join).await?;
+    let violation = check_settings(&join, |group, region, url| source.check_node_as(group, region, url))?;
+    let response = admit_node(replica, issuer, join, violation).await?;
     let export = source.export(&files_directory, matches!(response, JoinResponse::Welcome(_)));
     Ok(JoinResponse::WithSettings(Box::new(response), Box::new(export)))
+}
+
+/// Checks the cluster settings for a joining node, whose request does not state the token's type. Returns the rule that
+/// it violates unless it has a box office token.
+fn check_settings(
+    join: &JoinRequest,
+    check: impl Fn(FailoverMode, &str, &str) -> Result<(), String>,
+) -> Result<Option<String>, String> {
+    let NodeDescription { region, http, .. } = &join.facts;
+    check(FailoverMode::Solo, region, http)?;
+    if join.group == GroupKind::Solo {
+        return Ok(None);
+    }
+    Ok(check(FailoverMode::Shared, region, http).err())
 }
 
 /// Without replicated settings, the new node's file can have a live key that no other node knows of.
@@ -324,11 +337,13 @@ pub(crate) async fn replicated_settings(replica: &Replica) -> Result<Option<Revi
     })
 }
 
-/// Registers the node in the directory, which spends its token, and returns its credentials.
+/// Registers the node in the directory, which spends its token, and returns its credentials. With a `violation` from
+/// [`check_settings`], only a box office token is accepted.
 async fn admit_node(
     replica: &Replica,
     issuer: &CredentialIssuer<'_>,
     request: JoinRequest,
+    violation: Option<String>,
 ) -> Result<JoinResponse, String> {
     let JoinRequest { secret, facts, group, proof, .. } = request;
     let (token, name) = (secret.hash(), facts.name.clone());
@@ -348,6 +363,7 @@ async fn admit_node(
         }
     };
     let answered = match (newcomer.filter(|_key| level >= levels::JOIN_KEYS), facts.clone()) {
+        _any if violation.is_some() => Ok(Err(Refusal::UnknownToken)),
         (Some(key), facts) => {
             replica.submit_directory(None, Command::JoinWithKey { token, facts, group, key }).await
         }
@@ -363,6 +379,9 @@ async fn admit_node(
     {
         let keys = issuer.derive_office_keys(key, &token).map_err(|error| error.to_string())?;
         let answered = replica.submit_directory(None, Command::JoinOffice { token, facts, keys }).await;
+        if let (Ok(Err(Refusal::UnknownToken)), Some(violation)) = (&answered, violation) {
+            return Err(violation);
+        }
         let node = joined_node_id(answered, &name, GroupKind::Solo)?;
         note_own_settings(replica).await?;
         // A retried join keeps the keys of its first attempt, which may predate a rotation.
@@ -371,6 +390,9 @@ async fn admit_node(
             .issue_credentials(node, &keys, peer_addresses(replica, node))
             .map_err(|error| error.to_string())?;
         return Ok(JoinResponse::Confined(Box::new(outfit)));
+    }
+    if let Some(violation) = violation {
+        return Err(violation);
     }
     let node = joined_node_id(answered, &name, group)?;
     note_own_settings(replica).await?;

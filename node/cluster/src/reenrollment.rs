@@ -16,6 +16,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use marquee_compile_once::compile_once;
+use marquee_config::FailoverMode;
 use marquee_ledger::journal::{ChainLink, GENESIS_HASH};
 use marquee_ledger::migration::{HandoverPoint, MigrationPhase, MigrationState};
 use marquee_ledger::read::Reader;
@@ -177,7 +178,7 @@ impl ReenrollmentRequest {
         if let Some(revision) = &settings {
             revision
                 .values
-                .check_node(&self.facts.region, &self.facts.http)
+                .check_node_as(FailoverMode::Solo, &self.facts.region, &self.facts.http)
                 .map_err(|error| error.to_string())?;
         }
         let claims = Box::new(self.claims(replica, identity).await?);

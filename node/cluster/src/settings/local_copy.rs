@@ -7,7 +7,9 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use marquee_config::{ExtendedSettings, Settings, SettingsSource, SharedSettings};
+use marquee_config::{
+    ExtendedSettings, FailoverMode, InvalidSetting, Settings, SettingsSource, SharedSettings,
+};
 use marquee_state::directory;
 use marquee_state::keys::SecretKey;
 use marquee_state::secret_files::SecretFiles;
@@ -15,12 +17,12 @@ use serde::{Deserialize, Serialize};
 
 use super::SettingsError;
 use super::record::{RECORD_NAME, Revision, Stamp, digest, effective_digest, record_part};
-use crate::identity::MembershipFileError;
+use crate::identity::{ClusterMembership, MembershipFileError};
 use crate::rpc::{decode_message, encode_message};
 
 const COPY_FILE: &str = "cluster/settings.bin";
 /// Holds the legal pages and the Apple Pay file.
-pub(super) const FILES_DIRECTORY: &str = "cluster/files";
+const FILES_DIRECTORY: &str = "cluster/files";
 
 /// Access to the copy of the replicated settings in a data directory. The storage key encrypts it.
 #[derive(Debug)]
@@ -102,7 +104,7 @@ impl SettingsFile {
             }
             None => copy.revision.values,
         };
-        Ok(values.resolve(&configured.0, &configured.1, &self.data_dir.join(FILES_DIRECTORY))?)
+        Ok(resolve_for_node(&values, &configured.0, &configured.1, &self.data_dir)?)
     }
 
     /// Stores the settings that a joining node has received.
@@ -249,6 +251,21 @@ fn write_public_files(directory: &Path, values: &SharedSettings) -> io::Result<(
         }
     }
     Ok(())
+}
+
+/// Returns `node` with these cluster settings. A confined box office counts as one even if its file lacks `node.group`.
+pub(super) fn resolve_for_node(
+    values: &SharedSettings,
+    node: &Settings,
+    extended: &ExtendedSettings,
+    data_dir: &Path,
+) -> Result<(Settings, ExtendedSettings), InvalidSetting> {
+    let mut effective = node.clone();
+    if ClusterMembership::is_confined_directory(data_dir).unwrap_or(false) {
+        effective.node.group = FailoverMode::Solo;
+    }
+    let (resolved, extended) = values.resolve(&effective, extended, &data_dir.join(FILES_DIRECTORY))?;
+    Ok((Settings { node: node.node.clone(), ..resolved }, extended))
 }
 
 #[cfg(test)]

@@ -19,7 +19,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use marquee_compile_once::compile_once;
-use marquee_config::{ExtendedSettings, InvalidSetting, Settings, SettingsSource, SharedSettings};
+use marquee_config::{
+    ExtendedSettings, FailoverMode, InvalidSetting, Settings, SettingsSource, SharedSettings,
+};
 use marquee_replication::NodeId;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::keys::SecretKey;
@@ -28,7 +30,7 @@ use marquee_state::partition::Partition;
 use parking_lot::Mutex;
 
 pub use self::local_copy::SettingsFile;
-use self::local_copy::{FILES_DIRECTORY, FileSettings, LocalCopy};
+use self::local_copy::{FileSettings, LocalCopy, resolve_for_node};
 use self::record::RECORD_NAME;
 pub(crate) use self::record::Revision;
 pub use self::record::{SettingsQuery, Stamp};
@@ -405,7 +407,8 @@ impl SettingsStore {
         let (settings, extended) = self.resolve(context, values)?;
         let view = context.views.current();
         for node in view.members().filter(|node| node.id != self.node) {
-            values.check_node(&node.facts.region, &node.facts.http).map_err(|error| {
+            let group = if view.is_box_office(node.id) { FailoverMode::Solo } else { FailoverMode::Shared };
+            values.check_node_as(group, &node.facts.region, &node.facts.http).map_err(|error| {
                 SettingsError::Invalid(format!("on {} ({}), {error}", node.id, node.facts.name))
             })?;
         }
@@ -427,11 +430,7 @@ impl SettingsStore {
         values: &SharedSettings,
     ) -> Result<(Settings, ExtendedSettings), SettingsError> {
         let node = context.settings();
-        let resolved = values.resolve(
-            &node,
-            &context.extended_settings(),
-            &node.storage.data_dir.join(FILES_DIRECTORY),
-        )?;
+        let resolved = resolve_for_node(values, &node, &context.extended_settings(), &node.storage.data_dir)?;
         (self.check_providers)(&resolved.0, &resolved.1)
             .map_err(|reason| InvalidSetting::new("cluster", reason))?;
         Ok(resolved)

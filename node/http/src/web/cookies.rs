@@ -2,6 +2,7 @@
 
 use axum::http::{HeaderMap, HeaderValue, header};
 use data_encoding::BASE64URL_NOPAD;
+use marquee_config::DomainName;
 use marquee_services::accounts::SessionTokens;
 
 use super::request_secrets::{self, RoutedVenue};
@@ -209,6 +210,28 @@ fn build_header(
         "{name}={value}; Path={path}; HttpOnly; SameSite=Lax; Max-Age={max_age_s}{domain}{secure}"
     ))
     .ok()
+}
+
+/// Makes a response's cookies host-only on a box office outside their domain, where browsers would reject them. This
+/// happens on the node that the browser asked, because a box office and a full node each forward requests to the other.
+pub(super) fn restrict_to_box_office(app: &App, headers: &mut HeaderMap) {
+    if !headers.contains_key(header::SET_COOKIE) || !app.is_box_office() {
+        return;
+    }
+    let host = app.own_host().unwrap_or_default();
+    let is_foreign_domain = |field: &str| {
+        let domain =
+            field.strip_prefix("Domain=").and_then(|name| DomainName::try_from(name.to_owned()).ok());
+        domain.is_some_and(|domain| !domain.contains_host(&host))
+    };
+    let header::Entry::Occupied(cookies) = headers.entry(header::SET_COOKIE) else { return };
+    for cookie in cookies {
+        let Ok(text) = cookie.to_str() else { continue };
+        let fields: Vec<&str> = text.split("; ").filter(|field| !is_foreign_domain(field)).collect();
+        if let Ok(restricted) = HeaderValue::try_from(fields.join("; ")) {
+            *cookie = restricted;
+        }
+    }
 }
 
 /// Removes a cookie from a request.

@@ -178,6 +178,7 @@ async fn handle_request(front: &GroupServer, servers: &Arc<GroupServers>, mut re
     if let Some(guard) = &host_guard {
         guard.restrict(app, response.headers_mut());
     }
+    super::cookies::restrict_to_box_office(app, response.headers_mut());
     if !is_picture && app.siblings.has_peers(&app.geo) {
         // A shared cache must not serve one origin's CORS response to another origin.
         response.headers_mut().append(header::VARY, HeaderValue::from_static("origin"));

@@ -217,11 +217,25 @@ fn query_node(data_dir: &Path) -> Process {
 }
 
 fn check_node(target: &Target) -> Vec<Finding> {
-    vec![match target.process() {
+    let mut findings = vec![match target.process() {
         Process::Stopped => Finding::ok("stopped"),
         Process::Running(node) => Finding::ok(format!("running version {}", node.version)),
         Process::Unknown(finding) => finding.clone(),
-    }]
+    }];
+    let settings = &target.settings;
+    if let Some((domain, url)) =
+        settings.cluster.accounts.cookie_domain.as_ref().zip(settings.http.public_url.as_ref())
+        && domain.contains_host(url.host())
+        && super::serve::is_box_office(settings)
+    {
+        findings.push(Finding::warning(
+            format!(
+                "browsers send the shop's cookies to this box office, because its host is within {domain}"
+            ),
+            "give it a host name outside cluster.accounts.cookie_domain",
+        ));
+    }
+    findings
 }
 
 /// Returns the status for an unreachable peer or service. A box office is designed to sell offline.

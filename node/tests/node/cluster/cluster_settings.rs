@@ -12,7 +12,7 @@ use marquee_state::levels;
 use marquee_state::partition::Partition;
 use serde_json::{Value, json};
 
-use crate::fixtures::test_cluster::{TestCluster, with_timeout};
+use crate::fixtures::test_cluster::{TestCluster, prepare_data_dir, with_timeout};
 use crate::fixtures::test_node::{build_request, send};
 use crate::images::generate_gif;
 use crate::web::pages::body_text;
@@ -170,6 +170,35 @@ async fn valid_changes_reach_every_node_and_secrets_only_full_nodes() {
     assert!(!has_secret(&cluster.settings(3).storage.data_dir));
     cluster.start(2).await;
     assert_eq!(api_key(cluster.app(2)).as_deref(), Some(SECRET), "the local copy needs no peer");
+    cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_box_office_may_be_outside_the_cookie_domain_and_its_cookies_are_host_only() {
+    let mut cluster = TestCluster::open(1, 1).await;
+    cluster.settings_mut(1).http.public_url = Some("https://a.shop.test".to_owned().try_into().unwrap());
+    restart_with_file(&mut cluster, 1, "").await;
+    assert_eq!(cluster.send(1, "POST", ADOPTION, &json!({})).await.status, 200);
+    let set_domain = |domain: &str| json!({"set": {"cluster.accounts.cookie_domain": domain}});
+    assert_eq!(cluster.send(1, "PUT", PATH, &set_domain("a.shop.test")).await.status, 200);
+
+    let (_folder, outsider) = prepare_data_dir(2, 1);
+    let rejection = cluster.request_join(&outsider, &cluster.issue_join_token().await).await.unwrap_err();
+    assert!(rejection.to_string().contains("cookie_domain"), "{rejection}");
+    cluster.join_confined(2, 1).await;
+    cluster.wait_until_formed().await;
+    assert_eq!(cluster.send(1, "PUT", PATH, &set_domain("shop.test")).await.status, 200);
+    let has_changed =
+        |app: &App| app.settings().cluster.accounts.cookie_domain.as_ref().unwrap().as_str() == "shop.test";
+    cluster.wait_until("the change arrives", 2, has_changed).await;
+
+    for (node, is_shared) in [(1, true), (2, false)] {
+        let page =
+            send(cluster.address(node), build_request("GET", "/sign-in").body(Full::default()).unwrap())
+                .await;
+        let cookie = page.header("set-cookie");
+        assert!(cookie.starts_with("marquee_guest=") && cookie.contains("Domain=") == is_shared, "{cookie}");
+    }
     cluster.stop_all().await;
 }
 
