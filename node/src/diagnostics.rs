@@ -6,6 +6,10 @@ use std::net::SocketAddr;
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_config::{ListenAddress, Settings};
 use marquee_http::App;
+use marquee_replication::ClockStatus;
+use marquee_services::NodeServices;
+use marquee_services::cluster::box_office_findings;
+use marquee_services::cluster::status_types::HealthFinding;
 use rustix::process::{Resource, getrlimit};
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +40,12 @@ pub(crate) struct BoxOfficeStatus {
     pub(crate) is_connected: bool,
     /// The names of the venues that it sells, by number.
     pub(crate) venues: BTreeMap<u32, String>,
+    /// Its own problems, including notices.
+    #[serde(default)]
+    pub(crate) findings: Vec<HealthFinding>,
+    /// Whether it has yet to check its clock and conditions, so that `findings` is incomplete.
+    #[serde(default)]
+    pub(crate) is_starting: bool,
 }
 
 /// A socket that a node listens on.
@@ -58,13 +68,16 @@ impl Diagnostics {
             clock_needs_confirmation: keeper.needs_confirmation(),
             live_peers,
             has_no_gateway: app.replica.context().is_gateway_turned_off(),
-            box_office: app.is_confined_box_office().then(|| BoxOfficeStatus::collect(app)),
+            box_office: app.is_confined_box_office().then(|| BoxOfficeStatus::collect(app, keeper)),
         }
     }
 }
 
 impl BoxOfficeStatus {
-    fn collect(app: &App) -> Self {
+    fn collect(app: &App, keeper: &Timekeeper) -> Self {
+        let is_starting =
+            !app.health().is_published() || *keeper.watch_status().borrow() == ClockStatus::Comparing;
+        let findings = box_office_findings(app, keeper);
         let view = app.replica.context().views.current();
         let catalog = app.replica.catalog_cache().read();
         let venues = catalog.venues_all().map(|venue| (venue.id.partition(), venue.facts.name.clone()));
@@ -75,6 +88,8 @@ impl BoxOfficeStatus {
                 .flat_map(|net| net.live_peers())
                 .any(|peer| !view.is_box_office(peer)),
             venues: venues.filter(|(venue, _name)| view.group_of_venue(*venue) == app.replica.id()).collect(),
+            findings,
+            is_starting,
         }
     }
 }

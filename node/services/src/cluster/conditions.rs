@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use marquee_ledger::OrderId;
@@ -143,6 +143,7 @@ pub struct HealthBoard {
     last_backup_ms: AtomicU64,
     /// The time at which this node last saw each group with three or more replicas, in Unix milliseconds.
     redundant_at_ms: Mutex<BTreeMap<String, u64>>,
+    is_published: AtomicBool,
 }
 
 impl HealthBoard {
@@ -190,6 +191,13 @@ impl HealthBoard {
         *self.conditions.lock() = conditions;
 
         self.record_symptoms(current_symptoms(services), now_ms);
+        self.is_published.store(true, Ordering::Release);
+    }
+
+    /// Returns whether the node has observed its conditions since it started.
+    #[must_use]
+    pub fn is_published(&self) -> bool {
+        self.is_published.load(Ordering::Acquire)
     }
 
     /// Returns the number of this node's extended conditions for each finding code.

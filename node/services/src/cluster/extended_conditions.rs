@@ -63,6 +63,10 @@ pub enum ExtendedConditionKind {
     ArchiveNone,
     /// A live installation cannot e-mail its operators. The subject is what it lacks: `server` or `operator`.
     AlertsOff,
+    /// A box office needs a certificate for the URL in the subject, which is not its staff URL.
+    StaffUrlMissing,
+    /// A full node has not ordered a box office's certificate. The subject is the reason.
+    HttpsOrderFailed,
 }
 
 impl ExtendedConditionKind {
@@ -70,6 +74,8 @@ impl ExtendedConditionKind {
     pub(super) const fn code_and_key(self) -> (&'static str, &'static str) {
         match self {
             Self::HttpsCertificateMissing => ("https-missing", "finding-https-missing"),
+            Self::StaffUrlMissing => ("staff-url-missing", "finding-staff-url-missing"),
+            Self::HttpsOrderFailed => ("https-order-failed", "finding-https-order-failed"),
             Self::GeoipUnusable => ("geoip-unusable", "finding-geoip-unusable"),
             Self::LocationMissing => ("location-missing", "finding-location-missing"),
             Self::ArchiveMissing => ("archive-missing", "finding-archive-missing"),
@@ -136,8 +142,11 @@ impl ExtendedCondition {
 
     pub(super) fn is_same_problem(&self, other: &Self) -> bool {
         // Each rejection may be worded differently.
-        let is_same_subject =
-            self.subject == other.subject || self.kind == ExtendedConditionKind::EmailRejected;
+        let is_same_subject = self.subject == other.subject
+            || matches!(
+                self.kind,
+                ExtendedConditionKind::EmailRejected | ExtendedConditionKind::HttpsOrderFailed
+            );
         (self.kind, self.group) == (other.kind, other.group) && is_same_subject
     }
 

@@ -58,6 +58,10 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "email-down" => (CRITICAL, "advice-email"),
         "https-expired" | "https-missing" => (CRITICAL, "advice-https"),
         "https-expiring" => (WARNING, "advice-https"),
+        "staff-url-missing" => (WARNING, "advice-staff-url"),
+        "https-order-failed" => (WARNING, "advice-https-order"),
+        "clock-unconfirmed" => (CRITICAL, "advice-clock"),
+        "clock-wrong" => (WARNING, "advice-clock"),
         "node-down" | "one-loss-away" => (WARNING, "advice-start-node"),
         "home-silent" | "replica-lags" | "news-old" => (WARNING, "advice-check-node"),
         "too-few-replicas" | "replica-parted" => (WARNING, "advice-wait"),
@@ -103,6 +107,26 @@ pub(crate) fn run_health_checks(
     }
     findings.extend(cluster.groups.iter().filter_map(|group| check_hold_limits(cluster, group)));
     findings.extend(cluster.takeovers.iter().map(takeover_finding));
+    findings
+}
+
+/// Runs the checks that a box office can make by itself, for its own group.
+pub(super) fn check_box_office(
+    node: &NodeStatusBody,
+    group: &GroupStatusBody,
+    needs_clock_confirmation: bool,
+    now_ms: u64,
+) -> Vec<HealthFinding> {
+    let mut findings = if needs_clock_confirmation {
+        let named = [("id", node.id.as_str()), ("name", &node.name)];
+        vec![new_finding("clock-unconfirmed", "finding-clock-unconfirmed", &named).with_node(&node.id)]
+    } else {
+        check_commits(group, None)
+    };
+    findings.extend(check_certificate_expiry(node, now_ms));
+    findings.extend(check_node_clock(node));
+    findings.extend(check_group_time(group));
+    findings.extend(check_paused_sales(group));
     findings
 }
 

@@ -18,8 +18,8 @@ pub use health_checks::rule_finding;
 pub use quorums::check_removal;
 pub use self_repair::{RepairBody, RepairEntryBody, read_repair, set_repair_paused};
 pub use status_collection::{
-    DETECTION_TIME, LEADER_TIMEOUT, check_group_commits, collect_cluster_status, describe_takeover,
-    read_status, waiting_cancellations,
+    DETECTION_TIME, LEADER_TIMEOUT, box_office_findings, check_group_commits, collect_cluster_status,
+    describe_takeover, read_status, waiting_cancellations,
 };
 
 /// Gossip key under which a node reports how many seconds its clock is ahead of the other nodes'.

@@ -12,6 +12,7 @@ use marquee_cluster::net::ClusterNetwork;
 use marquee_cluster::placement_check::{self, PlacementProblem};
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_cluster::rpc::{COMMIT_STALL_MS_MAX, GroupStatus};
+use marquee_cluster::timekeeper::Timekeeper;
 use marquee_cluster::workers::{self, WorkerId};
 use marquee_compile_once::compile_once;
 use marquee_replication::membership::Liveness;
@@ -105,6 +106,30 @@ pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usi
         findings.into_iter().partition::<Vec<_>, _>(|finding| finding.severity == health_checks::NOTICE);
     cluster.healthy = cluster.findings.is_empty();
     cluster
+}
+
+/// Returns a box office's findings and notices about itself, the most severe first. It sends no request, so it also works
+/// offline.
+#[must_use]
+pub fn box_office_findings(services: &dyn NodeServices, keeper: &Timekeeper) -> Vec<HealthFinding> {
+    let replica = services.replica();
+    let own = services.geo().local_node_id();
+    let node = NodeStatusBody {
+        clock_ahead_seconds: Some(-keeper.correction_ms() / 1_000).filter(|seconds| *seconds != 0),
+        certificate_until: services.cluster_network().map(certificate_expiry),
+        ..standalone_node_status(services, own)
+    };
+    let record = GroupRecord { id: replica.id(), kind: GroupKind::Solo, preferred: own, replicas: vec![own] };
+    let (_id, group) = describe_group(&record, Some((replica.status(), true)), None);
+    let mut findings =
+        health_checks::check_box_office(&node, &group, keeper.needs_confirmation(), replica.clock_ms());
+    let failing = replica.context().workers.failing();
+    findings.extend(failing.iter().map(|worker| health_checks::failing_worker_finding(&node, worker)));
+    let cluster =
+        ClusterStatusBody { nodes: vec![node], groups: vec![group], ..ClusterStatusBody::default() };
+    findings.extend(services.health().findings(services, &cluster));
+    complete_findings(services, &cluster, &mut findings);
+    findings
 }
 
 /// Returns the status's findings about a group's ability to commit, without needing an HTTP server. Any of them makes
@@ -274,7 +299,6 @@ fn member_status(services: &dyn NodeServices, node: &NodeRecord) -> NodeStatusBo
     let told = net.map(|net| net.gossip.watch_values());
     let said = |key: &str| told.as_ref().and_then(|told| told.borrow().get(&node.id)?.get(key).cloned());
     let round_trip = net.filter(|_net| !is_own).and_then(|net| net.transport.round_trip(node.id));
-    let until = net.filter(|_net| is_own).map(|net| net.identity.expires_at());
     NodeStatusBody {
         id: node.id.to_string(),
         name: node.facts.name.clone(),
@@ -290,12 +314,14 @@ fn member_status(services: &dyn NodeServices, node: &NodeRecord) -> NodeStatusBo
         version: said("version"),
         joined_at: Some(format_timestamp(node.joined_ms)),
         clock_ahead_seconds: said(CLOCK_OFFSET_GOSSIP_KEY).and_then(|ahead| ahead.parse().ok()),
-        certificate_until: until.map(|until| {
-            let since = until.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-            format_timestamp(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
-        }),
+        certificate_until: net.filter(|_net| is_own).map(certificate_expiry),
         ..NodeStatusBody::default()
     }
+}
+
+fn certificate_expiry(net: &ClusterNetwork) -> String {
+    let since = net.identity.expires_at().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    format_timestamp(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }
 
 const fn liveness_name(state: Option<Liveness>) -> &'static str {

@@ -84,7 +84,7 @@ fn format_findings(cluster: &ClusterStatus) -> String {
 }
 
 /// Formats a finding with its details and action below it. A node of an earlier version reports neither.
-fn format_finding(finding: &HealthFinding) -> String {
+pub(super) fn format_finding(finding: &HealthFinding) -> String {
     let mut details = finding.severity.clone();
     if let Some(venue) = finding.venue {
         // Organizers choose the name, so control characters are escaped.
