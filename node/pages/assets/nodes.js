@@ -109,7 +109,7 @@ async function learn() {
 function offlinePage() {
   return {
     language, style: document.querySelector("style").textContent, title: t("no-connection"), words: t("no-connection-words"),
-    again: t("try-again"), moment: t("one-moment"), onward: t("go-on-there"),
+    staffWords: t("no-connection-staff-words"), again: t("try-again"), moment: t("one-moment"), onward: t("go-on-there"),
   };
 }
 

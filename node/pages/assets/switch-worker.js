@@ -23,6 +23,9 @@ addEventListener("activate", (event) => event.waitUntil(begin()));
 addEventListener("message", (event) => event.waitUntil(event.data.ticket ? keep(event.data.ticket) : remember(event.data)));
 addEventListener("fetch", (event) => {
   if (event.request.mode !== "navigate") return;
+  // A worker cannot tell an invalid certificate from a lost connection, so "Try again" leads staff to the browser's own error page.
+  const { method, referrer, url } = event.request;
+  if (method === "GET" && referrer === url && isOfBoxOffice(event.request)) return;
   const forgets = event.request.method === "POST" && FORGETTING_FORMS.includes(new URL(event.request.url).pathname);
   event.respondWith(forgets ? openAndForget(event) : open(event));
 });
@@ -115,7 +118,8 @@ async function open(event) {
 async function nobody(request, error) {
   const { offline } = (await remembered()) ?? {};
   if (!offline || request.method !== "GET") throw error;
-  const { language, title, words, again } = escapedAll(offline);
+  const { language, title, words: visitorWords, staffWords = visitorWords, again } = escapedAll(offline);
+  const words = isOfBoxOffice(request) ? staffWords : visitorWords;
   // The sheet may come from a confined box office's page, and must not end its element.
   const style = offline.style.replaceAll("</", "<\\/");
   const page = `<!doctype html><html lang="${language}"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">

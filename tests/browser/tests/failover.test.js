@@ -83,6 +83,9 @@ test("tills and scanners stay with their dead node", async () => {
   await settled(page, "/help");
   await first.die();
   for (const path of ["/till?lang=de", "/door"]) assert.equal((await page.goto(path)).status(), 503, path);
+  await page.getByTestId("offline").getByText("HTTPS certificate").waitFor();
+  await page.getByRole("link", { name: "Try again" }).click({ noWaitAfter: true });
+  await page.waitForFunction(() => location.protocol === "chrome-error:");
 });
 
 test("a form that may have arrived is not sent again: its page says what became of it", async () => {

@@ -25,6 +25,7 @@ moved-here = Der bisherige Server antwortet nicht; Sie machen auf diesem weiter.
 moved-on = Der bisherige Server antwortet nicht; ein anderer macht für Sie weiter.
 go-on-there = Beim nächsten Server weitermachen
 no-connection = Keine Verbindung
+no-connection-staff-words = Der Server ist nicht erreichbar, oder sein HTTPS-Zertifikat ist ungültig. Versuchen Sie es noch einmal, um die Fehlermeldung des Browsers zu sehen.
 no-connection-words = Der Server ist nicht erreichbar. Prüfen Sie Ihre Verbindung und versuchen Sie es noch einmal.
 did-not-work = Das hat nicht geklappt
 answer-not-understood = Unerwartete Antwort vom Server. Bitte laden Sie die Seite neu.

@@ -29,6 +29,7 @@ moved-here = The server stopped responding, so we moved you to this one.
 moved-on = The server stopped responding, so another one has taken over.
 go-on-there = Continue on another server
 no-connection = No connection
+no-connection-staff-words = The server cannot be reached, or its HTTPS certificate is invalid. Try again to see the browser’s error message.
 no-connection-words = The server cannot be reached. Check your connection and try again.
 did-not-work = That did not work
 answer-not-understood = We got an unexpected response. Please reload the page.

@@ -25,6 +25,7 @@ moved-here = El servidor en el que estaba no responde, así que continúa en est
 moved-on = El servidor en el que estaba no responde, así que otro continúa por usted.
 go-on-there = Continuar en el siguiente servidor
 no-connection = Sin conexión
+no-connection-staff-words = No se puede contactar con el servidor, o su certificado HTTPS no es válido. Vuelva a intentarlo para ver el mensaje de error del navegador.
 no-connection-words = No se puede contactar con el servidor. Compruebe su conexión y vuelva a intentarlo.
 did-not-work = No ha funcionado
 answer-not-understood = Respuesta inesperada del servidor. Vuelva a cargar la página.
