@@ -7,7 +7,8 @@
 //! 4. Every full node installs the key and signs with it. A node that was down does steps 2 and 4 when it returns.
 //!
 //! **Architecture invariant**: a secret travels only on streams of [`TrafficKind::Keys`] between full nodes. It is
-//! never in the log, the feed or gossip. The keys of shared HTTPS certificates use the same streams.
+//! never in the log, the feed or gossip. The keys of shared HTTPS certificates use the same streams, and so do
+//! [box offices' certificate orders](crate::office_certificates), which contain no secret.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,6 +29,7 @@ use tokio::sync::Semaphore;
 use zeroize::Zeroizing;
 
 use crate::net::ClusterNetwork;
+use crate::office_certificates::{OrderReply, OrderRequest, handle_order};
 use crate::replica::Replica;
 use crate::rpc;
 
@@ -47,19 +49,22 @@ const SWITCH_MARGIN: Duration = Duration::from_secs(60);
 pub(crate) type OfferedCertificates = Mutex<BTreeMap<String, Zeroizing<Vec<u8>>>>;
 
 #[derive(Serialize, Deserialize)]
-enum KeyRequest {
+pub(crate) enum KeyRequest {
     /// Asks whether the node accepts the key and, if it is a full node, has stored its secret.
     IsReady(KeyKind, u32),
     Secret(KeyKind, u32),
     HttpsCertificate(String),
+    /// The only request that a confined box office may send.
+    OfficeOrder(OrderRequest),
 }
 
 #[derive(Serialize, Deserialize)]
-enum KeyReply {
+pub(crate) enum KeyReply {
     Ready,
     Secret([u8; 32]),
     Declined,
     HttpsCertificate(Vec<u8>),
+    OfficeOrder(OrderReply),
 }
 
 /// Why a node cannot sign with a key yet.
@@ -242,7 +247,8 @@ impl KeyRotation {
             let permits = Arc::clone(if is_full_node { &full } else { &confined });
             let Ok(permit) = permits.try_acquire_owned() else { return };
             net.spawn(async move {
-                let served = serve_call(stream, from, |frame| rotation.handle_request(frame, is_full_node));
+                let served =
+                    serve_call(stream, from, |frame| rotation.handle_request(from, frame, is_full_node));
                 if !matches!(tokio::time::timeout(PEER_TIMEOUT, served).await, Ok(Ok(()))) {
                     tracing::debug!(%from, "key request from a peer failed or timed out");
                 }
@@ -251,8 +257,11 @@ impl KeyRotation {
         });
     }
 
-    async fn handle_request(self: Arc<Self>, frame: Bytes, is_full_node: bool) -> Bytes {
+    async fn handle_request(self: Arc<Self>, from: NodeId, frame: Bytes, is_full_node: bool) -> Bytes {
         let reply = match rpc::decode_message::<KeyRequest>(&frame) {
+            Some(KeyRequest::OfficeOrder(request)) => {
+                self.net.as_ref().and_then(|net| handle_order(net, from, request)).map(KeyReply::OfficeOrder)
+            }
             Some(request) if is_full_node => self.answer(request).await,
             Some(_) | None => None,
         };
@@ -267,6 +276,7 @@ impl KeyRotation {
                 let pem = self.net.as_ref()?.https_certificates.lock().get(name.as_str())?.to_vec();
                 return Some(KeyReply::HttpsCertificate(pem));
             }
+            KeyRequest::OfficeOrder(_) => return None,
         };
         let key = *self.views.current().signing_key(kind, number)?;
         if self.is_confined() {
@@ -308,7 +318,7 @@ async fn is_peer_ready(net: &ClusterNetwork, peer: NodeId, key: SigningKeyRecord
     }
 }
 
-async fn ask(net: &ClusterNetwork, peer: NodeId, request: KeyRequest) -> Option<KeyReply> {
+pub(crate) async fn ask(net: &ClusterNetwork, peer: NodeId, request: KeyRequest) -> Option<KeyReply> {
     let reply =
         call(&*net.transport, peer, TrafficKind::Keys, rpc::encode_message(&request), PEER_TIMEOUT).await;
     rpc::decode_message(

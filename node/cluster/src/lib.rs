@@ -19,6 +19,7 @@
 //! | [`identity`], [`join_key`], [`join_protocol`] | a node's identity, and joining a cluster |
 //! | [`key_rotation`] | distributing and activating new signing keys |
 //! | [`confinement`], [`admission`] | the credentials of a confined box office, and the requests that it may send |
+//! | [`office_certificates`] | ordering a confined box office's HTTPS certificate through a full node |
 //! | [`reenrollment`] | admitting a confined box office with its data after a restore |
 //! | [`peers`] | the nodes that customers can be routed to |
 //! | [`edge_protocol`] | exchanging an edge node's credential for a certificate |
@@ -83,6 +84,7 @@ pub mod migration;
 pub mod move_retry;
 pub mod named_records;
 pub mod net;
+pub mod office_certificates;
 pub mod opaque_arc;
 mod own_address;
 pub mod pacing;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::{SocketAddr, ToSocketAddrs, UdpSocket};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, SystemTime};
 
 use marquee_config::{ListenAddress, NodeNetwork, Settings, SettingsSource};
@@ -19,6 +19,7 @@ use marquee_replication::{GroupNetwork, Level, NodeId, StorageKey};
 use marquee_state::directory::{NodeStatus, SharedDirectoryView};
 use marquee_state::keys::SecretKey;
 use marquee_state::levels;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -26,6 +27,7 @@ use tokio_util::task::TaskTracker;
 use super::adaptive_timeouts::RoundTripTracker;
 use super::identity::{ClusterMembership, MembershipFileError};
 use super::key_rotation::OfferedCertificates;
+use super::office_certificates::OrderHandler;
 use super::own_address::{follow_routes, initial_address};
 use super::release_assets::AssetBundle;
 use super::wan::DelayedTransport;
@@ -81,9 +83,10 @@ pub struct ClusterNetwork {
     pub address: SocketAddr,
     current_address: watch::Sender<SocketAddr>,
     is_shutdown_announced: AtomicBool,
-    pub(crate) assets: parking_lot::Mutex<Option<AssetBundle>>,
+    pub(crate) assets: Mutex<Option<AssetBundle>>,
     certificate_lifetime: watch::Sender<Duration>,
     pub(crate) https_certificates: OfferedCertificates,
+    pub(crate) order_handler: Mutex<Option<Weak<dyn OrderHandler>>>,
     /// The source of the cluster settings for joining nodes. Unset if the node has no configuration file.
     pub settings_source: Arc<OnceLock<SettingsSource>>,
     tasks: TaskTracker,
@@ -236,10 +239,11 @@ impl ClusterNetwork {
             pace,
             address,
             current_address: watch::Sender::new(address),
-            assets: parking_lot::Mutex::default(),
+            assets: Mutex::default(),
             is_shutdown_announced: AtomicBool::new(false),
             certificate_lifetime: watch::Sender::new(settings.cluster.trust.certificate_lifetime),
             https_certificates: OfferedCertificates::default(),
+            order_handler: Mutex::default(),
             settings_source: Arc::default(),
             tasks: TaskTracker::new(),
             stopping: CancellationToken::new(),

@@ -25,6 +25,7 @@ pub(crate) fn start(app: &App, tasks: &TaskTracker) -> Result<Option<Arc<ServerC
         (None, Some(settings)) => acme::start(app, settings, &challenges, tasks),
         (None, None) => return Ok(None),
     }
+    acme::serve_box_offices(app, &challenges, tasks);
     let mut config = tls::server_config_with_resolver(challenges)?;
     config.alpn_protocols.push(ACME_PROTOCOL.to_vec());
     Ok(Some(Arc::new(config)))

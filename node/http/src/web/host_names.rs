@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use jiff::Timestamp;
+use marquee_services::organizations::host_names::staff_host;
 
 use crate::App;
 
@@ -53,10 +54,13 @@ impl App {
         ListenerNames { own: &own - &shared, shared }
     }
 
-    /// Checks the certificate that a client gets for each of the listener's names.
+    /// Checks the certificate that a client gets for each of the listener's names, and for a box office's staff URL.
     #[must_use]
     pub fn name_coverage(&self) -> NameCoverage {
-        let (http, ListenerNames { shared, own }) = (&self.settings.http, self.listener_names());
+        let (http, ListenerNames { shared, mut own }) = (&self.settings.http, self.listener_names());
+        if !self.is_behind_http_proxy() {
+            own.extend(staff_host(&self.replica, self.geo.local_node_id()));
+        }
         let accepts_any_name = http.tls.is_some() && self.is_behind_http_proxy();
         let (mut coverage, mut validities) = (NameCoverage::default(), Vec::<Range<Timestamp>>::new());
         for name in shared.into_iter().chain(own) {

@@ -2,6 +2,9 @@
 
 use marquee_cluster::replica::Replica;
 use marquee_ledger::OrganizationId;
+use marquee_replication::NodeId;
+
+use super::host_checks::url_host;
 
 /// The site that a host name serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,6 +63,23 @@ pub fn host_of_seller(replica: &Replica, id: OrganizationId) -> Option<String> {
 #[must_use]
 pub fn url_of_seller(replica: &Replica, id: OrganizationId, platform_url: &str) -> Option<String> {
     base_url(&host_of_seller(replica, id)?, platform_url)
+}
+
+/// Returns the host of the staff URL that an operator has assigned to a box office, if that URL uses HTTPS.
+#[must_use]
+pub fn staff_host(replica: &Replica, office: NodeId) -> Option<String> {
+    replica.context().assignments().staff_url(office).filter(|url| url.starts_with("https://")).map(url_host)
+}
+
+/// Returns whether `host` is a name of the shop, of a seller or of a node other than `office`. A certificate for it
+/// would let that box office impersonate them. Only a full node knows all of these names.
+#[must_use]
+pub fn is_host_of_others(replica: &Replica, office: NodeId, host: &str) -> bool {
+    let view = replica.context().views.current();
+    let mut other_nodes = view.members().filter(|node| node.id != office);
+    is_listed_host(replica, host)
+        || owner_of_host(replica, host) != HostOwner::Platform
+        || other_nodes.any(|node| url_host(&node.facts.http) == host)
 }
 
 /// Replaces the host in the platform's base URL.

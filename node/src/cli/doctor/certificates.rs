@@ -75,8 +75,12 @@ fn check_acme(
     };
     let is_unreadable = !files.is_usable() && shared.exists();
     let file = if is_unreadable || covered_until(&shared) > covered_until(&own) { shared } else { own };
-    let fix = "the running node orders a certificate; search its log for `failed to obtain`, and check that \
-               the domain reaches it on port 443";
+    let fix = if ClusterMembership::is_confined_directory(target.data_dir()).unwrap_or(false) {
+        "the running box office orders a certificate; `marquee cluster status` reports what it lacks"
+    } else {
+        "the running node orders a certificate; search its log for `failed to obtain`, and check that \
+         the domain reaches it on port 443"
+    };
     match read_acme_certificate(files, &file) {
         Ok(certificate) => judge_https(&certificate, host, now, fix),
         Err(error) if file.exists() && !files.is_usable() => {

@@ -97,7 +97,7 @@ pub(super) struct NodeArgs {
     tls_key: Option<PathBuf>,
     /// Obtain and renew the certificate from Let's Encrypt, and accept its terms of service.
     #[arg(long, conflicts_with = "tls_cert")]
-    acme: bool,
+    pub(super) acme: bool,
     /// Listen address for metrics and health checks, which have no authentication.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:9464", value_parser = parse_listen_address)]
     monitor: SocketAddr,

@@ -184,6 +184,14 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
             paths.config.display(),
             args.node.next_steps(&paths),
         ));
+        if confined && args.node.acme {
+            let url = &args.node.public_url;
+            output::line(&format!(
+                "  For its certificate, point the public DNS record of {} at a full node, and run there: \
+                 marquee cluster assign --to {node} --staff-url {url}",
+                url.host()
+            ));
+        }
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -4,8 +4,12 @@
 //! use the same certificate: see [`sharing`]. Each node has its own account. The CA validates each domain name on the
 //! HTTPS port, possibly at another node: see [`challenges`].
 //! Each seller's host name has a further certificate: see [`sellers`].
+//! A confined box office can order its certificate through a full node: see [`delegation`].
 
 mod challenges;
+mod csr;
+mod delegation;
+mod office_orders;
 mod order;
 mod renewer;
 mod sellers;
@@ -17,6 +21,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use marquee_cluster::office_certificates::{OrderHandler, serve_orders};
 use marquee_config::Acme;
 use marquee_http::App;
 use marquee_http::web::tls::{self, Certificate, TlsError};
@@ -26,10 +31,12 @@ use tokio::sync::{Mutex, Semaphore};
 use tokio_util::task::TaskTracker;
 
 pub(super) use self::challenges::{ACME_PROTOCOL, Challenges};
+use self::office_orders::OfficeOrders;
 use self::renewer::Renewer;
 
-/// The number of sellers' certificates that a node orders at a time, so that a slow validation delays no other.
-const SELLER_ORDERS_MAX: usize = 8;
+/// The number of sellers' certificates that a node orders at a time, so that a slow validation delays no other. The same
+/// number applies to box offices.
+const CONCURRENT_ORDERS_MAX: usize = 8;
 
 /// One of a node's certificates.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -86,6 +93,24 @@ struct AcmeClient {
 }
 
 impl AcmeClient {
+    fn new(
+        app: &App,
+        settings: &Acme,
+        challenges: &Arc<Challenges>,
+        account_file_name: &'static str,
+        orders_max: usize,
+    ) -> Self {
+        Self {
+            app: app.clone(),
+            settings: settings.clone(),
+            files: app.replica.context().secret_files(),
+            challenges: Arc::clone(challenges),
+            account_file_name,
+            account_lock: Mutex::new(()),
+            order_permits: Semaphore::new(orders_max),
+        }
+    }
+
     fn file(&self, slot: &Slot) -> PathBuf {
         slot.file(&self.app.settings.storage.data_dir, &self.settings)
     }
@@ -98,17 +123,8 @@ impl AcmeClient {
 /// Serves the stored certificates, and starts their renewal tasks.
 pub(super) fn start(app: &App, settings: &Acme, challenges: &Arc<Challenges>, tasks: &TaskTracker) {
     let context = app.replica.context();
-    let new_client = |account_file_name: &'static str, orders_max: usize| AcmeClient {
-        app: app.clone(),
-        settings: settings.clone(),
-        files: context.secret_files(),
-        challenges: Arc::clone(challenges),
-        account_file_name,
-        account_lock: Mutex::new(()),
-        order_permits: Semaphore::new(orders_max),
-    };
     // A name can move between the platform's two slots, so their orders must not overlap.
-    let client = Arc::new(new_client("account.json", 1));
+    let client = Arc::new(AcmeClient::new(app, settings, challenges, "account.json", 1));
     for (slot, worker_name) in [(Slot::Own, "acme"), (Slot::Shared, "acme-shared")] {
         let file = client.file(&slot);
         if file.exists() {
@@ -126,10 +142,27 @@ pub(super) fn start(app: &App, settings: &Acme, challenges: &Arc<Challenges>, ta
             );
         tasks.spawn(app.stopping.clone().run_until_cancelled_owned(renewing));
     }
-    let client = new_client("sellers-account.json", SELLER_ORDERS_MAX);
+    let client = AcmeClient::new(app, settings, challenges, "sellers-account.json", CONCURRENT_ORDERS_MAX);
     let worker = context.workers.register(None, "acme-sellers");
     let renewing = Box::pin(async move { worker.run(|| sellers::run(&client)).await });
     tasks.spawn(app.stopping.clone().run_until_cancelled_owned(renewing));
+}
+
+/// Lets confined box offices order their certificates through this node, if it is a full node. With certificate files, it
+/// uses the default CA, whose terms the box office's own `http.acme` accepts.
+pub(super) fn serve_box_offices(app: &App, challenges: &Arc<Challenges>, tasks: &TaskTracker) {
+    let Some(net) = app.net.as_deref().filter(|net| !net.belonging.is_confined()) else { return };
+    let settings = app.settings.http.acme.clone().unwrap_or_default();
+    // This account never validates the shop's names, so the CA could not grant them to a box office.
+    let client =
+        AcmeClient::new(app, &settings, challenges, "box-offices-account.json", CONCURRENT_ORDERS_MAX);
+    let orders: Arc<dyn OrderHandler> = Arc::new(OfficeOrders::new(client, tasks.clone()));
+    serve_orders(net, Arc::downgrade(&orders));
+    let stopping = app.stopping.clone();
+    tasks.spawn(async move {
+        stopping.cancelled().await;
+        drop(orders);
+    });
 }
 
 /// Reads the stored certificate chain and its key.

@@ -51,6 +51,8 @@ pub(super) enum OrderError {
     Timeout,
     #[error("the order was abandoned, because a peer has a certificate to fetch")]
     Superseded,
+    #[error("cannot generate a key")]
+    Key(#[from] rcgen::Error),
     #[error("the issued certificate is unusable")]
     Certificate(#[from] TlsError),
 }
@@ -79,21 +81,23 @@ impl RetryAfter {
     }
 }
 
-/// Orders a certificate for `domains`, and returns its new private key and its chain in PEM format.
+/// Orders a certificate for `domains`, and returns its chain in PEM format. `csr` must request exactly these names.
 pub(super) async fn order_certificate(
     client: &AcmeClient,
     domains: &BTreeSet<String>,
+    csr: &[u8],
     retry_after: &RetryAfter,
-) -> Result<Zeroizing<String>, OrderError> {
-    let ordering = Box::pin(run_order(client, domains, retry_after));
+) -> Result<String, OrderError> {
+    let ordering = Box::pin(run_order(client, domains, csr, retry_after));
     tokio::time::timeout(ORDER_TIMEOUT, ordering).await.unwrap_or(Err(OrderError::Timeout))
 }
 
 async fn run_order(
     client: &AcmeClient,
     domains: &BTreeSet<String>,
+    csr: &[u8],
     retry_after: &RetryAfter,
-) -> Result<Zeroizing<String>, OrderError> {
+) -> Result<String, OrderError> {
     let account_lock = client.account_lock.lock().await;
     let account = match read_account(&client.files, &client.account_file())? {
         Some(credentials) => {
@@ -111,9 +115,8 @@ async fn run_order(
     };
     drop(account_lock);
     validate(&mut order, &client.challenges).await?;
-    let key = Zeroizing::new(order.finalize().await?);
-    let chain = order.poll_certificate(&POLLING).await?;
-    Ok(Zeroizing::new([key.as_str(), chain.as_str()].concat()))
+    order.finalize_csr(csr).await?;
+    Ok(order.poll_certificate(&POLLING).await?)
 }
 
 /// Returns `None` if the file is missing, corrupt or encrypted with another key. A new account then replaces it.

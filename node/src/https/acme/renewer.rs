@@ -1,4 +1,7 @@
 //! Keeps one of the node's certificates current: copies a better one, or orders one when it is this node's turn.
+//!
+//! A confined box office has two ways to order: by itself, and [through a full node](super::delegation). It starts with
+//! the way that got its current certificate, or else with the full node, and adds the other if that fails.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -18,7 +21,10 @@ use marquee_services::organizations::host_checks::report_failing_renewal;
 use marquee_state::keys::random_bytes;
 use marquee_state::secret_files::SecretFiles;
 use tokio::time::Instant;
+use zeroize::Zeroizing;
 
+use super::csr::KeyAndCsr;
+use super::delegation::{self, Delegation, Progress};
 use super::order::{OrderError, RetryAfter, order_certificate};
 use super::sharing::{Peer, Rank, Status, Step, WAIT_SECONDS_MAX, may_order, next_step};
 use super::{AcmeClient, Slot, write_private_file};
@@ -28,7 +34,8 @@ const ROUND_INTERVAL: Duration = Duration::from_millis(500);
 /// The interval while a seller's certificate is current. A node may have thousands of them.
 const IDLE_SELLER_INTERVAL: Duration = Duration::from_secs(5);
 /// Delays after failed orders. They keep the cluster near Let's Encrypt's limit of five failed validations an hour.
-const RETRY_BACKOFF: Backoff = Backoff::exponential(Duration::from_secs(60), Duration::from_secs(3_600));
+pub(super) const RETRY_BACKOFF: Backoff =
+    Backoff::exponential(Duration::from_secs(60), Duration::from_secs(3_600));
 /// The time that a cluster member allows, after a start or a change of names, for its peers' statuses to arrive.
 const GOSSIP_DELAY: Duration = Duration::from_secs(5);
 /// The same while no peer has sent any status.
@@ -47,6 +54,12 @@ pub(super) struct Renewer<'a> {
     status: Status,
     /// The expiry time of the last certificate whose owners were warned.
     reported_expiry: Option<Timestamp>,
+    /// `None` unless this is a confined box office's own certificate.
+    delegation: Option<Delegation<'a>>,
+    /// Whether `certificate` was ordered without a full node's help.
+    is_self_ordered: bool,
+    /// No kind of order starts before this time, in Unix seconds.
+    paused_until: i64,
 }
 
 impl<'a> Renewer<'a> {
@@ -55,6 +68,9 @@ impl<'a> Renewer<'a> {
         let mut renewer = Self {
             client,
             file: client.file(&slot),
+            delegation: Delegation::new(client).filter(|_delegation| slot == Slot::Own),
+            is_self_ordered: false,
+            paused_until: 0,
             slot,
             certificate: None,
             is_stored: false,
@@ -95,6 +111,12 @@ impl<'a> Renewer<'a> {
             if let Some(worker) = worker {
                 worker.record_success();
             }
+            if let Some(delegation) = &mut self.delegation {
+                delegation.reset();
+            }
+            self.paused_until = 0;
+        } else if self.order_through_full_node().await {
+            return;
         }
         let mut peers = self.read_peers();
         let delay = if peers.is_empty() { SILENT_PEERS_DELAY } else { GOSSIP_DELAY };
@@ -107,6 +129,39 @@ impl<'a> Renewer<'a> {
         };
         if is_due && has_turn && (self.names_changed_at.elapsed() >= delay || self.is_alone()) {
             self.renew(&peers, worker).await;
+        }
+    }
+
+    /// Returns whether an order by this node itself is unnecessary for now.
+    async fn order_through_full_node(&mut self) -> bool {
+        let Some(delegation) = self.active_delegation() else { return false };
+        match delegation.poll(&self.names).await {
+            Progress::Issued(pem) => {
+                if let Err(error) = self.install_new(&pem) {
+                    tracing::warn!(%error, "a full node sent an unusable HTTPS certificate; will retry");
+                }
+                true
+            }
+            // A box office that can order by itself keeps retrying that.
+            Progress::Waiting => !self.is_self_ordered,
+            Progress::Blocked => false,
+        }
+    }
+
+    fn active_delegation(&self) -> Option<&Delegation<'a>> {
+        let is_paused = Timestamp::now().as_second() < self.paused_until;
+        let is_needed = !self.is_self_ordered || self.status.failures > 0;
+        self.delegation.as_ref().filter(|_delegation| is_needed && !is_paused)
+    }
+
+    /// Never returns on a node that orders only by itself.
+    async fn wait_for_full_node(&self) -> Zeroizing<String> {
+        let Some(delegation) = self.active_delegation() else { return std::future::pending().await };
+        loop {
+            tokio::time::sleep(ROUND_INTERVAL).await;
+            if let Progress::Issued(pem) = delegation.poll(&self.names).await {
+                return pem;
+            }
         }
     }
 
@@ -139,6 +194,7 @@ impl<'a> Renewer<'a> {
         let retry_at =
             stored.strip_prefix(id.as_str()).and_then(|time| time.trim().parse().ok()).unwrap_or(0);
         self.status = Status { id, retry_at, ..Status::default() };
+        self.paused_until = 0;
         (self.names, self.names_changed_at) = (names, Instant::now());
         // A name may have moved between the slots, and earlier versions had one certificate for all names.
         if let Some(slot) = other_slot
@@ -171,16 +227,17 @@ impl<'a> Renewer<'a> {
         // A new name that fails its validation must not let the certificate of the other names expire.
         names.retain(|name| self.certificate.as_ref().is_some_and(|certificate| certificate.covers(name)));
         let has_new_name = !names.is_empty() && names != self.names;
-        let mut is_issued = result.is_ok();
-        if !is_issued && has_new_name && self.is_expiring() && retry_after.get().is_none() {
-            match self.order(&names, &retry_after).await {
-                Ok(()) => is_issued = true,
-                Err(error) => tracing::warn!(
-                    error = format_error_chain(&error),
-                    domains = ?names,
-                    "failed to renew the HTTPS certificate without its new names; will retry"
-                ),
-            }
+        if result.is_err()
+            && has_new_name
+            && self.is_expiring()
+            && retry_after.get().is_none()
+            && let Err(error) = self.order(&names, &retry_after).await
+        {
+            tracing::warn!(
+                error = format_error_chain(&error),
+                domains = ?names,
+                "failed to renew the HTTPS certificate without its new names; will retry"
+            );
         }
         self.status.is_ordering = false;
         let now = Timestamp::now().as_second();
@@ -200,14 +257,6 @@ impl<'a> Renewer<'a> {
             // The next round clears this, unless the CA left out a name.
             self.schedule_retry(peers, None, now);
         }
-        if is_issued && self.is_expiring() {
-            // Ordering again right away would exhaust the CA's rate limit.
-            tracing::warn!(
-                "the new HTTPS certificate is already due for renewal; check the system clock. \
-                 Will order again in a day"
-            );
-            self.status.retry_at = now + 86_400;
-        }
     }
 
     async fn order(&mut self, names: &BTreeSet<String>, retry_after: &RetryAfter) -> Result<(), OrderError> {
@@ -215,15 +264,32 @@ impl<'a> Renewer<'a> {
         let ordering = async {
             let _permit = client.order_permits.acquire().await;
             tracing::info!(domains = ?names, directory = client.settings.directory.as_str(), "ordering an HTTPS certificate");
-            order_certificate(client, names, retry_after).await
+            let key = KeyAndCsr::generate(names)?;
+            Ok::<_, OrderError>(
+                key.with_chain(&order_certificate(client, names, &key.csr, retry_after).await?),
+            )
         };
         // A CA that hangs must not delay a certificate that a peer already has.
         let pem = tokio::select! {
             result = ordering => result?,
+            pem = self.wait_for_full_node() => pem,
             () = self.wait_for_better_peer() => return Err(OrderError::Superseded),
         };
+        Ok(self.install_new(&pem)?)
+    }
+
+    fn install_new(&mut self, pem: &str) -> Result<(), TlsError> {
         self.install(pem.as_bytes())?;
-        tracing::info!(domains = ?names, expires_at = self.expires_at(), "obtained an HTTPS certificate");
+        tracing::info!(domains = ?self.names, expires_at = self.expires_at(), "obtained an HTTPS certificate");
+        if self.is_expiring() {
+            // Ordering again right away would exhaust the CA's rate limit.
+            tracing::warn!(
+                "the new HTTPS certificate is already due for renewal; check the system clock. \
+                 Will order again in a day"
+            );
+            self.paused_until = Timestamp::now().as_second() + 86_400;
+            self.status.retry_at = self.paused_until;
+        }
         Ok(())
     }
 
@@ -246,6 +312,7 @@ impl<'a> Renewer<'a> {
         self.status.failures += 1;
         // Jitter separates nodes that failed because they validated the same name at the same time.
         self.status.retry_at = now.saturating_add_unsigned(jitter(delay, 0.25, random_bytes()).as_secs());
+        self.status.retry_at = self.status.retry_at.max(self.paused_until);
         let Some(requested_at) = requested_at.map(|at| at.min(now + WAIT_SECONDS_MAX)) else { return };
         self.status.retry_at = self.status.retry_at.max(requested_at);
         let text = format!("{} {requested_at}\n", self.status.id);
@@ -278,6 +345,7 @@ impl<'a> Renewer<'a> {
     fn serve(&mut self, certificate: Certificate, pem: &[u8]) {
         self.slot.serve(&self.client.app, certificate.clone());
         self.certificate = Some(certificate);
+        self.is_self_ordered = !pem.starts_with(delegation::FILE_HEADING.as_bytes());
         self.status.rank = self.rank();
         if let Some(net) = self.net() {
             set_https_certificate_offer(net, &self.slot.name(), Some(pem));
