@@ -132,8 +132,10 @@ class Api:
         session = Api(self._guest, self._origin).call("/v1/sessions", credentials)
         return Api(self._guest, self._origin, session["access_token"])
 
-    def call(self, path: str, body: object = None, header: str = "") -> Any:
+    def call(self, path: str, body: object = None, header: str = "", method: str = "") -> Any:
         command = ["curl", "--silent", "--show-error", "--fail-with-body", self._origin + path, "--header", header]
+        if method:
+            command += ["--request", method]
         if self.token:
             command += ["--header", f"Authorization: Bearer {self.token}"]
         if body is not None:
@@ -153,6 +155,11 @@ class Api:
         event = self.call("/v1/events", {"kind": "theatre", "title": "Hamlet"})["id"]
         sale = {"starts_at": "2099-05-01T19:30", "currency": "USD", "prices": [{"category": "all", "amount": 4500}]}
         return venue, self.call("/v1/performances", {"event_id": event, "hall_id": hall} | sale)["id"]
+
+    def open_box_office(self, venue: str) -> None:
+        path = f"/v1/venues/{venue}/box-office-node"
+        self.call(path, {"open": True}, method="PUT")
+        wait_for("the box office to open", lambda: self.call(path)["state"] == "open")
 
     def open_till(self, venue: str) -> str:
         till = f"/v1/tills/{self.call(f'/v1/offices/{venue}')['tills'][0]['id']}"
@@ -191,9 +198,15 @@ def publish_mail_records(server: Guest, dkim_output: str) -> None:
     server.run("systemd-run dnsmasq --keep-in-foreground --no-resolv --local=/#/ --conf-file=/root/records.conf")
 
 
+def use_certificate_files(guest: Guest, commands: str) -> str:
+    """Follows the manual's alternative to `--acme`, because the machines reach no CA. tests/acme covers that option."""
+    enter(guest, Manual("certificates.md", "## Files", "\n## ").take("fullchain.pem"))
+    require("--acme" in commands, f"docs/deployment.md has changed: expected `--acme` in {commands}")
+    return commands.replace("--acme", "--tls-cert /etc/marquee/tls/cert.pem --tls-key /etc/marquee/tls/key.pem")
+
+
 def set_up(server: Guest, guide: Manual) -> None:
-    enter(server, guide.take("fullchain.pem"))
-    enter(server, guide.take("marquee init"), f"{PASSWORD}\n" * 2)
+    enter(server, use_certificate_files(server, guide.take("marquee init")), f"{PASSWORD}\n" * 2)
     enter(server, guide.take("smtp.key"))
     configure(server, guide.take("[cluster.mail]"))
     publish_mail_records(server, enter(server, guide.take("mail key")))
@@ -270,10 +283,10 @@ def follow_guide(machines: Machines) -> None:
     saved_configuration = go_live(server, guide)
 
     office = machines.start("box-office", is_server=False)
-    enter(office, guide.repeat("fullchain.pem"))
     token = find(r"mqt1\S+", enter(server, guide.take("cluster token")))
-    enter(office, guide.take("marquee join").replace("TOKEN", token))
-    enter(server, guide.take("cluster move"))
+    enter(office, use_certificate_files(office, guide.take("marquee join").replace("TOKEN", token)))
+    enter(server, guide.take("cluster assign"))
+    shop.sign_in().open_box_office(globe)
 
     report("selling for cash before and after a reboot of the server")
     shop = shop.sign_in()
