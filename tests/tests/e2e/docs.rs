@@ -232,17 +232,38 @@ fn manual_pages() -> impl Iterator<Item = (String, String)> {
     })
 }
 
+/// The file and the anchor of each link that is not an absolute URL. Either can be empty.
+fn relative_links(page: &str) -> Vec<(String, String)> {
+    let outside_code: String = strip_code_blocks(page).split('`').step_by(2).collect();
+    let links = outside_code.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
+    links
+        .filter(|link| !link.contains(':'))
+        .map(|link| link.split_once('#').unwrap_or((link, "")))
+        .map(|(file, anchor)| (file.to_owned(), anchor.to_owned()))
+        .collect()
+}
+
+/// The paths within `docs/` of the pages that the book lists under one reader.
+fn pages_for(reader: &str) -> Vec<String> {
+    let summary = read("docs/SUMMARY.md");
+    let (_before, rest) = summary.split_once(&format!("- [{reader}]()\n")).unwrap();
+    let entries = rest.lines().take_while(|line| line.starts_with("  - "));
+    entries.flat_map(relative_links).map(|(file, _anchor)| file).collect()
+}
+
 #[test]
 fn every_relative_link_resolves() {
+    let folders = ["", "docs", "docs/guides", ".github", "config", "config/demo", "simulations", "tests"];
+    let manual = repository_root().join("docs").canonicalize().unwrap();
+    let is_in_manual = |path: &Path| path.canonicalize().is_ok_and(|path| path.starts_with(&manual));
     let mut broken = Vec::new();
-    for page in ["", "docs", "docs/guides", ".github", "config/demo"].into_iter().flat_map(pages_in) {
-        let outside_code: String = strip_code_blocks(&read(&page)).split('`').step_by(2).collect();
-        let links = outside_code.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
-        for link in links.filter(|link| !link.contains(':')) {
-            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-            let target = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
-            if !target.exists() || !(anchor.is_empty() || heading_anchors(&read(&target)).contains(anchor)) {
-                broken.push(format!("{}: {link}", page.display()));
+    for page in folders.into_iter().flat_map(pages_in) {
+        for (file, anchor) in relative_links(&read(&page)) {
+            let target = if file.is_empty() { page.clone() } else { page.with_file_name(&file) };
+            if !target.exists() || !(anchor.is_empty() || heading_anchors(&read(&target)).contains(&anchor)) {
+                broken.push(format!("{}: {file}#{anchor}", page.display()));
+            } else if is_in_manual(&page) && !is_in_manual(&target) {
+                broken.push(format!("{}: {file} is not part of the book", page.display()));
             }
         }
     }
@@ -250,10 +271,27 @@ fn every_relative_link_resolves() {
 }
 
 #[test]
-fn the_index_lists_every_page() {
-    let index = read("docs/README.md");
-    for (name, _text) in manual_pages() {
-        assert!(name == "README.md" || index.contains(&format!("]({name})")), "the index lacks {name}");
+fn the_index_and_the_book_list_every_page() {
+    for list in ["README.md", "SUMMARY.md"] {
+        let links = read(format!("docs/{list}"));
+        for (name, _text) in manual_pages().filter(|(name, _text)| name != list && name != "SUMMARY.md") {
+            assert!(links.contains(&format!("]({name})")), "docs/{list} lacks {name}");
+        }
+    }
+}
+
+#[test]
+fn sellers_pages_neither_explain_replication_nor_link_to_operators_pages() {
+    let others = [pages_for("Operators"), pages_for("Internals")].concat();
+    for name in [pages_for("Guides for sellers"), pages_for("Reference for sellers")].concat() {
+        let text = read(format!("docs/{name}"));
+        for word in ["quorum", "Raft", "replica", "leader"] {
+            assert!(!text.contains(word), "{name} is for sellers, but mentions \"{word}\"");
+        }
+        for (file, _anchor) in relative_links(&text) {
+            let is_for_others = others.iter().any(|other| other == file.trim_start_matches("../"));
+            assert!(!is_for_others, "{name} is for sellers, but links to {file}");
+        }
     }
 }
 
@@ -279,11 +317,11 @@ fn the_guides_use_the_labels_of_the_pages() {
 
 #[test]
 fn feature_levels_appear_only_in_the_upgrade_guide_internals_and_references() {
-    let allowed = ["upgrading.md", "cli.md", "configuration.md", "errors.md", "routes.md"];
-    let index = read("docs/README.md");
-    let internals = index.split("\n## ").find(|section| section.starts_with("Internals")).unwrap();
+    let allowed =
+        ["upgrading.md", "upgrading-older.md", "cli.md", "configuration.md", "errors.md", "routes.md"];
+    let internals = pages_for("Internals");
     for (name, text) in manual_pages().chain([("../README.md".to_owned(), read("README.md"))]) {
-        if allowed.contains(&name.as_str()) || internals.contains(&format!("]({name})")) {
+        if allowed.contains(&name.as_str()) || internals.contains(&name) {
             continue;
         }
         let text = text.to_lowercase();
