@@ -3,7 +3,7 @@
 #
 # `tests/run status` calls the same functions to list the checks, so a part has no effect outside `needs` and `check`.
 
-slow_parts=(slow-rust simulate old-release upgrade drills pages lighthouse integrations benchmarks rustdoc fuzz package systemd)
+slow_parts=(slow-rust simulate old-release upgrade drills pages lighthouse integrations benchmarks rustdoc book fuzz package systemd)
 
 part_all() {
   # Chromium starts after the waiting tests, because beside it their nodes miss timeouts.
@@ -106,13 +106,18 @@ part_benchmarks() {
 
 part_rustdoc() { check "rustdoc" env RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked; }
 
+part_book() {
+  needs book || return
+  check "manual as a book" book
+}
+
 part_fuzz() {
   needs fuzz || return
   check "fuzz targets" tests/fuzz/run 10
 }
 
 part_package() {
-  needs package package_linters || return
+  needs package package_linters book || return
   check "cargo install, package installation and container start" packages
   check "package, container and workflow linters" tests/lint-package
 }
@@ -232,6 +237,12 @@ scenes() { for scene in moved paced figures; do tests/evening "$bin" "$scene" 1 
 
 weed="$tools/seaweedfs/bin/weed"
 s3_archive() { MARQUEE_WEED="$weed" cargo test --workspace --locked --test e2e -- --ignored seaweedfs; }
+
+# mdBook only warns of text that it drops, such as a placeholder that looks like an HTML tag. The `docs::` tests check the links.
+book() {
+  local log=tests/output/book.log
+  mdbook build docs 2>&1 | tee "$log" && ! grep -qE 'WARN|ERROR' "$log"
+}
 
 packages() {
   # The linters must not pass on the package of an earlier tree.

@@ -33,6 +33,7 @@ jobs:
       - name: Check that the tag matches the version
         run: test "v$(cargo pkgid -p marquee-node | sed 's/.*[#@]//')" = "$GITHUB_REF_NAME"
       - run: tests/prepare package
+      - run: tests/prepare book && echo "$PWD/tests/output/tools/bin" >>"$GITHUB_PATH"
       - run: config/package/build
       - run: tests/package target/dist/marquee
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
