@@ -75,12 +75,13 @@ part_lighthouse() {
 }
 
 part_integrations() {
-  needs rust python nginx prometheus servers build || return
+  needs rust browser python nginx prometheus servers build || return
   check "nginx configurations" tests/nginx "$bin/marquee"
   check "generated API client" tests/generated-client "$bin/marquee"
   check "alert rules" promtool test rules config/monitoring/alerts.test.yml
   check "dashboards and alerts with Prometheus" env PYTHONPATH=simulations/speed tests/monitoring/check.py "$bin/marquee"
   check "ACME with Pebble" if_installed pebble tests/acme "$bin/marquee"
+  check "a day at a box office, in Chromium with TLS" if_installed pebble box_office_drill
 }
 
 # Checks that the benchmarks still run, at sizes too small for their figures to matter.
@@ -231,6 +232,10 @@ chaos() {
 }
 
 drill() { PYTHONPATH=simulations/speed tests/drills/run.py "$bin/marquee" "$@"; }
+
+box_office_drill() {
+  if can_partition; then unshare --net node tests/browser/src/box-office-drill.js; else skip "needs root, namespaces and nftables"; fi
+}
 
 flips() { tests/flips "$bin/marquee" 25 "$RANDOM" && tests/flips "$bin/marquee" 25 "$RANDOM" encrypted; }
 scenes() { for scene in moved paced figures; do tests/evening "$bin" "$scene" 1 || return; done; }
