@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use marquee_cluster::assignments::is_copy_of_closed_office;
 use marquee_cluster::context::NodeContext;
 use marquee_cluster::placement_check::{PlacementProblem, check_placements};
 use marquee_cluster::rpc::GroupStatus;
@@ -149,6 +150,8 @@ impl<O: SnapshotOpener> Selector<O> {
             }
             for (group, opened) in tasks.join_all().await {
                 let Some((copy, is_current)) = opened else { continue };
+                let is_current = is_current
+                    || is_copy_of_closed_office(&self.context, group, &O::info(&copy).holdings.venues).await;
                 selection.copies.insert(group, copy);
                 selection.stale.extend((!is_current).then_some(group));
             }

@@ -11,9 +11,11 @@
 //! |---|---|
 //! | `status` | derives where a venue sells, and where its staff work |
 //! | `requests` | the changes that operators and managers make |
+//! | `activity` | reads the open tills, waiting rooms and branches of venues |
 //! | `opening` | the worker that opens box offices |
 //! | `local_copy` | every node's copy of the record |
 
+mod activity;
 mod local_copy;
 mod opening;
 mod requests;
@@ -27,8 +29,11 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, Command, ExtendedCommand, NamedRecord, Placement};
 use serde::{Deserialize, Serialize};
 
+pub use self::activity::{
+    VenueActivity, VenueActivityQuery, has_no_copy, is_copy_of_closed_office, is_unused,
+};
 pub use self::local_copy::{AssignmentsQuery, load_stored_copy, run_copy_worker};
-pub use self::opening::{VenueActivity, VenueActivityQuery, run_opening_worker};
+pub use self::opening::run_opening_worker;
 pub use self::requests::{AssignmentError, assign, close, open, suspend, unassign};
 pub use self::status::{BoxOfficeState, BoxOfficeStatus};
 use crate::replica::{Failure, Replica};

@@ -7,7 +7,7 @@ use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{DirectoryView, Placement};
 use marquee_state::levels;
 
-use super::opening::fetch_activity;
+use super::activity::fetch_activities;
 use super::status::box_office_running;
 use super::{Assignment, Assignments, RECORD_NAME};
 use crate::planning::{PlanError, check_residency};
@@ -30,7 +30,7 @@ pub enum AssignmentError {
     #[error(transparent)]
     Plan(#[from] PlanError),
     /// Only a box office can be assigned.
-    #[error("the node is not a box office, or has not started yet")]
+    #[error("the node is not a box office")]
     NotBoxOffice,
     /// Neither this request nor an earlier one has set the staff URL.
     #[error("the box office has no staff URL yet")]
@@ -182,8 +182,10 @@ pub async fn open(replica: &Replica, venue: u32) -> Result<(), AssignmentError> 
 #[compile_once]
 pub async fn close(replica: &Replica, venue: u32) -> Result<(), AssignmentError> {
     let context = replica.context();
-    let owner = context.views.current().group_of_venue(venue);
-    let activity = fetch_activity(context, owner, vec![venue]).await.remove(&venue);
+    let view = context.views.current();
+    let owner = view.group_of_venue(venue);
+    let activities = fetch_activities(context, &view, [venue].into()).await;
+    let activity = activities.get(&venue);
     update(replica, |assignments, view| {
         let now_ms = replica.now_ms();
         let (assignment, placement) = active_assignment(assignments, view, venue, now_ms)?;

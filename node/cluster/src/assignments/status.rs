@@ -74,7 +74,7 @@ impl Assignments {
             active.and_then(|assignment| assignment.switch).filter(|switch| switch.epoch > placement.epoch);
         let destination = switch.map(|switch| switch.to).or(placement.moving_to);
         let group = GroupId(node.0);
-        let state = if placement.group == group {
+        let state = if placement.group == group && box_office_running(view, group).is_some() {
             if destination.is_some() { BoxOfficeState::Closing } else { BoxOfficeState::Open }
         } else if destination == Some(group) {
             BoxOfficeState::Opening
@@ -147,4 +147,68 @@ impl Assignment {
 pub(super) fn box_office_running(view: &DirectoryView, group: GroupId) -> Option<NodeId> {
     let node = view.founder(group).filter(|node| node.status != NodeStatus::Removed)?.id;
     (view.is_box_office(node) && !view.is_adopted(group) && !view.is_written_off(group)).then_some(node)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use marquee_state::directory::{
+        Change, ForcedTakeover, GroupKind, GroupRecord, NodeDescription, NodeRecord,
+    };
+
+    use super::*;
+
+    const OFFICE: NodeId = NodeId(2);
+    const VENUE: u32 = 7;
+
+    fn office_node(status: NodeStatus) -> Change {
+        let facts = NodeDescription {
+            name: "box-office".to_owned(),
+            region: String::new(),
+            zone: String::new(),
+            location: None,
+            http: "https://claimed.example.com".to_owned(),
+            quic: ([127, 0, 0, 1], 7400).into(),
+        };
+        Change::Node(Arc::new(NodeRecord { id: OFFICE, facts, status, joined_ms: 0, founds: None }))
+    }
+
+    fn office_group(preferred: NodeId) -> Change {
+        Change::Group(Arc::new(GroupRecord {
+            id: GroupId(2),
+            kind: GroupKind::Solo,
+            preferred,
+            replicas: vec![preferred],
+        }))
+    }
+
+    #[test]
+    fn a_removal_restore_or_takeover_suspends_the_assignment_and_its_links() {
+        let at_office = Placement::initial(VENUE, GroupId(2));
+        let view = DirectoryView::default()
+            .with_change(&office_node(NodeStatus::Active))
+            .with_change(&office_group(OFFICE))
+            .with_change(&Change::Placement(at_office));
+        let assignments = Assignments {
+            staff_urls: [(OFFICE, "https://door.example.com".to_owned())].into(),
+            venues: [(VENUE, Assignment::new(OFFICE))].into(),
+        };
+        let describe = |assignments: &Assignments, view: &DirectoryView| {
+            let status = assignments.status(view, VENUE).unwrap();
+            (status.state, status.is_suspended, assignments.staff_url_of(view, OfficeId::for_venue(VENUE)))
+        };
+        let open_at = |url: &str| (BoxOfficeState::Open, false, Some(url.to_owned()));
+        assert_eq!(describe(&assignments, &view), open_at("https://door.example.com"));
+        assert_eq!(describe(&Assignments::default(), &view), open_at("https://claimed.example.com"));
+
+        let takeover =
+            ForcedTakeover { from: GroupId(2), by: NodeId(1), epoch: 1, base: None, is_overtaking: false };
+        let promoted = Placement { group: GroupId(1), epoch: 1, seizure: Some(takeover), ..at_office };
+        for change in [office_node(NodeStatus::Removed), office_group(NodeId(1)), Change::Placement(promoted)]
+        {
+            let expected = (BoxOfficeState::Closed, true, None);
+            assert_eq!(describe(&assignments, &view.with_change(&change)), expected, "{change:?}");
+        }
+    }
 }

@@ -86,12 +86,13 @@ pub(super) async fn assign_venue(
     caller: Caller,
     Json(form): Json<AssignmentForm>,
 ) -> Result<axum::Json<AssignmentsBody>, Problem> {
-    let operator = OperatorContext::authorize(&app, &caller)?;
+    let mut operator = OperatorContext::authorize(&app, &caller)?;
     let node = operator
         .resolve_node(&form.to)
         .map_err(|problem| problem.with_field_error("/to", format!("there is no node {:?}", form.to)))?;
     let venue = form.venue.as_deref().map(|venue| resolve_venue_number(&app, venue)).transpose()?;
     let url = form.staff_url.as_deref().map(|url| parse_staff_url(&app, url)).transpose()?;
+    operator.await_group_of(node).await?;
     assignments::assign(&app.replica, node, url.as_ref().map(PublicUrl::as_str), venue).await?;
     tracing::info!(account = %operator.by.account, %node, venue, url = form.staff_url, "operator assigned a box office");
 
@@ -150,25 +151,25 @@ fn parse_staff_url(app: &App, text: &str) -> Result<PublicUrl, Problem> {
     Ok(url)
 }
 
-impl OperatorContext<'_> {
-    /// Suspends the venue's assignment, if it has one, and returns the warning about that. With `is_plan`, only warns.
-    pub(super) async fn suspend_assignment(
-        &self,
-        venue: u32,
-        is_plan: bool,
-    ) -> Result<Option<PlanStepBody>, Problem> {
-        if !is_plan {
-            assignments::suspend(&self.app.replica, venue).await?;
-        }
-        Ok(self.app.replica.context().assignments().office_of(venue).map(|node| {
-            let words = format!(
-                "This suspends the assignment of venue {venue} to its box office. To resume it, run \
-                 `marquee cluster assign {venue} --to {node}`."
-            );
-            PlanStepBody::with_text("assignment-suspended", words)
-        }))
+/// Suspends the venue's assignment, if it has one, and returns the warning about that. With `is_plan`, only warns.
+pub(super) async fn suspend_assignment(
+    app: &App,
+    venue: u32,
+    is_plan: bool,
+) -> Result<Option<PlanStepBody>, Problem> {
+    if !is_plan {
+        assignments::suspend(&app.replica, venue).await?;
     }
+    Ok(app.replica.context().assignments().office_of(venue).map(|node| {
+        let words = format!(
+            "This suspends the assignment of venue {venue} to its box office. To resume it, run \
+                 `marquee cluster assign {venue} --to {node}`."
+        );
+        PlanStepBody::with_text("assignment-suspended", words)
+    }))
+}
 
+impl OperatorContext<'_> {
     fn list_assignments(&self, warnings: Vec<PlanStepBody>) -> AssignmentsBody {
         let assignments = self.app.replica.context().assignments();
         let catalog = self.app.replica.catalog_cache().read();

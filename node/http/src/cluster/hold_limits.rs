@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use axum::extract::State;
 use marquee_cluster::limits::{self, LimitsChange, LimitsChangeError};
-use marquee_replication::GroupId;
+use marquee_replication::{GroupId, NodeId};
 use marquee_state::accounts::Role;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -58,10 +58,13 @@ pub(super) async fn set_hold_limits(
         store.change_hold_limits(&app.replica, change).await?;
     }
     let view = app.replica.context().views.current();
-    let groups: Vec<GroupId> = match view.groups().is_empty() {
+    let mut groups: Vec<GroupId> = match view.groups().is_empty() {
         true => vec![app.replica.id()],
         false => view.groups().keys().copied().collect(),
     };
+    // A box office that is switched off adopts the limits from the settings when it starts.
+    let closed = app.replica.context().assignments().closed_offices(&view);
+    groups.retain(|group| !closed.contains(&NodeId(group.0)) || app.is_peer_alive(NodeId(group.0)));
     let changed = limits::change_limits(&app.replica, groups, change, query.plan).await;
     if !query.plan {
         tracing::info!(account = %by.account, ?change, "operator changed the cluster's hold limits");

@@ -15,6 +15,7 @@ use marquee_state::quoted::QuotedText;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::assignments::suspend_assignment;
 use super::status_types::{ChangePlanBody, PlanStepBody, VenueMoveBody};
 use super::{OperatorContext, PathName};
 use crate::extract::{Caller, IdempotencyKey, Json, Query};
@@ -89,17 +90,22 @@ pub(super) async fn move_venue(
         && let Some(destination) = placement.moving_to
         && placement.takeover_in_progress().is_none()
     {
-        let suspension = office.suspend_assignment(venue, query.plan).await?;
         let mut body = office.cancel_move(placement, destination, &query).await?;
-        body.warnings.extend(suspension);
+        // A rejected cancellation suspends nothing. The opening is not retried at once, so it cannot overtake this.
+        body.warnings.extend(suspend_assignment(&app, venue, query.plan).await?);
         return Ok(axum::Json(body));
     }
     let plan = office.make_plan(|situation| situation.move_venue(venue, to))?;
     if !query.plan && !query.only_if_idle && office.has_pending_cancellations() {
         pending_cancellations::withdraw(&app.replica, venue).await?;
     }
+    // Rebalancing moves a closed venue between regional groups, which its assignment follows.
+    let suspension =
+        if query.only_if_idle { None } else { suspend_assignment(&app, venue, query.plan).await? };
     if plan.steps.is_empty() {
-        return Ok(axum::Json(ChangePlanBody::new(&plan, &office.view, !query.plan)));
+        let mut body = ChangePlanBody::new(&plan, &office.view, !query.plan);
+        body.warnings.extend(suspension);
+        return Ok(axum::Json(body));
     }
     if query.only_if_idle
         && let Some(reason) = office.check_venue_is_idle(venue).await?
@@ -110,9 +116,6 @@ pub(super) async fn move_venue(
     if !query.plan && !query.only_if_idle {
         pin_manual_change(&app.replica, &command).await?;
     }
-    // Rebalancing moves a closed venue between regional groups, which its assignment follows.
-    let suspension =
-        if query.only_if_idle { None } else { office.suspend_assignment(venue, query.plan).await? };
     let source = office.view.group_of_venue(venue);
     let mut body =
         office.submit_change(&plan, query.plan, &key, command, "operator started a venue move").await?;

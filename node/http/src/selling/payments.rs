@@ -15,7 +15,6 @@ use marquee_cluster::queries::payments::{GatewayCallsQuery, PendingPayment};
 use marquee_ledger::OrderId;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_payments::EventId;
-use marquee_replication::GroupId;
 use marquee_services::discarded::has_open_changes;
 use marquee_services::outbox::{DiscrepancyKind, wallet_domains};
 use marquee_state::accounts::Role;
@@ -183,14 +182,9 @@ async fn list_pending_payments(
     let now_ms = app.now_ms().saturating_add(60_000 * u64::from(minutes == 0));
     let before_ms = now_ms.saturating_sub(minutes.saturating_mul(60_000));
     let context = app.replica.context();
-    let view = context.views.current();
-    let groups: Vec<GroupId> = match view.groups().is_empty() {
-        true => vec![app.replica.id()],
-        false => view.groups().keys().copied().collect(),
-    };
     let groups = match query.order_id {
         Some(order) => vec![context.owning_group(Partition::Venue(order.partition()), app.replica.id())],
-        None => groups,
+        None => app.replica.selling_groups(),
     };
     let after = Pagination::from_cursor(listed_max, query.cursor)?.decode_cursor()?;
     let (replica, order_id) = (&app.replica, query.order_id);

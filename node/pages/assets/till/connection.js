@@ -6,7 +6,7 @@
  */
 
 import { Refused } from "../api.js";
-import { dialog, explain, readFirst } from "../office/forms.js";
+import { dialog, readFirst } from "../office/forms.js";
 import { language, t } from "../texts.js";
 
 /** @typedef {{path: string, body: object, key: string, by: string, at: number}} Unanswered */
@@ -41,13 +41,6 @@ export function keep(name, value) {
 /** Returns a new idempotency key. */
 export function requestKey() {
   return crypto.getRandomValues(new Uint32Array(4)).join("-");
-}
-
-/** Explains a failed request. A box office node that responds with 503 is running, but cannot reach the venue's region. @param {Refused} error */
-export function unreachable(error) {
-  if (!document.body.dataset.boxOffice) return t("till-no-internet");
-  if (error.status === 503 && error.code !== "clock-unconfirmed") return t("till-closed-offline");
-  return explain(error);
 }
 
 export class Connection {

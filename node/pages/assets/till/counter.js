@@ -9,7 +9,7 @@ import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { BasketPanel } from "./basket-panel.js";
 import { Basket } from "./basket.js";
-import { kept, unreachable } from "./connection.js";
+import { kept } from "./connection.js";
 import { opening, showClosing } from "./drawer.js";
 import { listenToKeys } from "./keys.js";
 import { menu } from "./menu.js";
@@ -155,7 +155,7 @@ export class Counter {
 
   #troubles() {
     const { till } = this;
-    if (till.failure) return [notice("bad", unreachable(till.failure))];
+    if (till.failure) return [notice("bad", this.#explainOutage(till.failure))];
     const { troubles, unpaid, unprinted } = till.state;
     const isPrinterDown = troubles.some((trouble) => !["drawer_stuck", "signer_silent"].includes(trouble));
     const queue = [...till.missed, ...(isPrinterDown ? unprinted : [])].filter((number) => unpaid.every((receipt) => receipt.number !== number));
@@ -169,6 +169,13 @@ export class Counter {
       ...(queue.length > 0 ? [notice("warn", t("till-unprinted", { count: queue.length }), printHere())] : []),
       ...unpaid.map(card),
     ];
+  }
+
+  /** @param {Refused} error of the last poll */
+  #explainOutage(error) {
+    if (!document.body.dataset.boxOffice) return error.status === 0 ? t("till-no-internet") : explain(error);
+    // The box office computer has responded, but cannot reach the venue's region.
+    return error.code === "not-home" && !this.till.sellsOffline ? t("till-closed-offline") : explain(error);
   }
 
   /** Explains why a till that has a box office node needs the internet, or why that node must stay on. */

@@ -52,9 +52,8 @@ pub(super) fn check_box_offices(
         let group = Some(GroupId(office.0).to_string());
         findings.retain(|finding| match finding.code.as_str() {
             "node-down" | "node-replaced" => finding.node.as_ref() != Some(&node),
-            "no-home" | "no-quorum" | "home-silent" | "news-old" | "too-few-replicas" | "replica-lags" => {
-                finding.group != group
-            }
+            "no-home" | "no-quorum" | "home-silent" | "news-old" | "too-few-replicas" | "replica-lags"
+            | "limits-differ" => finding.group != group,
             _other => true,
         });
         let name = view.nodes().get(&office).map_or("", |office| &office.facts.name);

@@ -1,10 +1,11 @@
 //! Reads, opens and closes a venue's box office node. The rules are in [`marquee_cluster::assignments`].
 
 use marquee_cluster::assignments::{self, AssignmentError, BoxOfficeState, BoxOfficeStatus};
+use marquee_cluster::context::NodeContext;
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{OfficeId, VenueId};
-use marquee_replication::GroupId;
+use marquee_replication::{GroupId, NodeId};
 use marquee_state::organizations::{Permission, Resource};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -33,7 +34,7 @@ pub struct BoxOfficeNodeBody {
     assignment: &'static str,
     /// Whether the node is connected to the cluster.
     is_connected: bool,
-    /// Whether the node neither has nor awaits a venue, so that online sales do not depend on it.
+    /// Whether the node runs no branch, and neither has nor awaits a venue.
     may_switch_off: bool,
     /// Number of records that the opening or closing in progress has copied, if known.
     rows_copied: Option<u64>,
@@ -91,12 +92,12 @@ async fn describe(node: &dyn NodeServices, venue: u32) -> BoxOfficeNodeBody {
     let assignments = context.assignments();
     let status = assignments.status(&view, venue);
     let office = status.map(|status| status.node);
-    let is_needed = |other: u32| {
-        assignments
-            .status(&view, other)
-            .is_some_and(|other| Some(other.node) == office && other.state != BoxOfficeState::Closed)
+    let is_connected =
+        office.is_some_and(|office| office == node.geo().local_node_id() || node.is_peer_alive(office));
+    let may_switch_off = match office {
+        Some(office) => may_switch_off(context, office, is_connected).await,
+        None => true,
     };
-    let may_switch_off = !view.placements().keys().copied().any(is_needed);
     BoxOfficeNodeBody {
         node: office
             .and_then(|office| view.founder(GroupId(office.0)))
@@ -108,8 +109,7 @@ async fn describe(node: &dyn NodeServices, venue: u32) -> BoxOfficeNodeBody {
             Some(BoxOfficeStatus { is_assigned: true, .. }) => "active",
             Some(_) | None => "none",
         },
-        is_connected: office
-            .is_some_and(|office| office == node.geo().local_node_id() || node.is_peer_alive(office)),
+        is_connected,
         may_switch_off,
         rows_copied: count_copied_rows(node, venue).await,
         last_switch: status.and_then(|status| status.last_switch).map(|switch| SwitchBody {
@@ -119,6 +119,23 @@ async fn describe(node: &dyn NodeServices, venue: u32) -> BoxOfficeNodeBody {
             ended_at: format_timestamp(switch.ended_ms),
         }),
     }
+}
+
+/// Waits for the deletion of the closed venues' copies too, because erasures cannot reach a computer that is off.
+async fn may_switch_off(context: &NodeContext, office: NodeId, is_connected: bool) -> bool {
+    let view = context.views.current();
+    let assignments = context.assignments();
+    for venue in
+        assignments.venues().filter(|venue| assignments.office_of(*venue) == Some(office)).collect::<Vec<_>>()
+    {
+        let is_closed =
+            assignments.status(&view, venue).is_none_or(|status| status.state == BoxOfficeState::Closed);
+        if !is_closed || (is_connected && !assignments::has_no_copy(context, GroupId(office.0), venue).await)
+        {
+            return false;
+        }
+    }
+    assignments::is_unused(context, office).await
 }
 
 async fn count_copied_rows(node: &dyn NodeServices, venue: u32) -> Option<u64> {

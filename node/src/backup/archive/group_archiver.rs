@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use marquee_cluster::assignments::is_copy_of_closed_office;
 use marquee_cluster::replica::Replica;
 use marquee_http::monitor::ArchiveLag;
 use marquee_replication::{CommittedEntry, NodeId};
@@ -164,11 +165,25 @@ impl GroupArchiver {
         Ok(self.start_chain(Some(&chain)))
     }
 
+    /// Returns whether the group's box office is closed and off. Its marks continue, so that the archive covers the night.
+    async fn is_switched_off(&self) -> bool {
+        let group = self.replica.id();
+        if self.context.app.is_peer_alive(NodeId(group.0)) {
+            return false;
+        }
+        let states = self.replica.snapshot().and_then(|state| Ok(state.ledger()?.migration_states()?));
+        let Ok(states) = states else { return false };
+        is_copy_of_closed_office(self.replica.context(), group, &states).await
+    }
+
     /// Fails unless this replica has every entry that was committed before the call. A deposed leader or a
     /// lagging replica must not start a chain, which would supersede the current one with outdated data.
     async fn confirm_current(&self) -> Result<(), ArchiveError> {
         if self.replica.is_leader() {
             return self.replica.read_barrier().await.map_err(ArchiveError::from_source);
+        }
+        if self.is_switched_off().await {
+            return Ok(());
         }
         let status = self.replica.context().confirmed_group_status(self.replica.id()).await;
         let status =

@@ -112,7 +112,7 @@ async fn a_till_opens_the_box_office_and_only_a_manager_closes_it() {
     }
     cluster.wait_for_state("closed").await;
     manager.poll_until(&cluster.node_path(), "/last_switch/is_opening", json!(false)).await;
-    assert_eq!(manager.get(&cluster.node_path()).await["may_switch_off"], true);
+    manager.poll_until(&cluster.node_path(), "/may_switch_off", json!(true)).await;
     assert_eq!(manager.get(&till_path(office, "")).await["offline_node"], Value::Null);
 
     // With the computer off, the shop sells and the cluster is healthy.
@@ -125,6 +125,7 @@ async fn a_till_opens_the_box_office_and_only_a_manager_closes_it() {
     })
     .await;
     assert_eq!(cluster.finding_codes(1).await, [""; 0]);
+    assert_eq!(manager.get("payments").await["unheard"], json!([]));
 
     // The box office knows its venues after a start without the cluster.
     cluster.trio.town.stop(1).await;
@@ -197,8 +198,7 @@ async fn owners_and_operators_are_emailed_about_an_overdue_opening_and_an_outage
     cluster.trio.town.stop(3).await;
     wait_for_subjects(&catcher, "online sales have stopped", "Problem", "is open but not responding").await;
     cluster.trio.town.start(3).await;
-    wait_for_subjects(&catcher, "The box office is back online", "Resolved", "is open but not responding")
-        .await;
+    wait_for_subjects(&catcher, "outage has ended", "Resolved", "is open but not responding").await;
     let about_office = catcher.messages().into_iter().filter(|email| email.subject.contains("box office"));
     assert_eq!(about_office.count(), 8);
     cluster.trio.close().await;

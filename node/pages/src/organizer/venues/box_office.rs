@@ -68,6 +68,8 @@ struct OfficeRow {
 struct BoxOfficePage {
     frame: PageLayout,
     links: StaffLinks,
+    /// Whether the venue has a box office node, even if a suspended assignment leaves its links in the shop.
+    has_node: bool,
     venue_id: VenueId,
     venue: String,
     time_zone: String,
@@ -159,6 +161,11 @@ pub(in crate::organizer) async fn show_box_office(
     organizer.page_context.render(&BoxOfficePage {
         frame: organizer.page_context.layout(NavItem::Organize),
         links: StaffLinks::new(&organizer.page_context.app, id),
+        has_node: replica
+            .context()
+            .assignments()
+            .status(&replica.context().views.current(), id.partition())
+            .is_some(),
         venue_id: id,
         venue: venue.facts.name.clone(),
         time_zone: venue.facts.time_zone.clone(),
