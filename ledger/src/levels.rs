@@ -207,5 +207,6 @@ pub const OWED_PAYOUTS: Level = Level(21);
 /// seats count as free for their own order. Tills accept cards while online sales are paused.
 pub const SHARED_RECOVERY: Level = Level(21);
 
-/// A venue can be assigned to a box office, and moves there and back as the box office opens and closes.
+/// A venue can be assigned to a box office, and moves there and back as the box office opens and closes. A cutover drops the
+/// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);

@@ -3,10 +3,11 @@
 use marquee_ledger::audit::audit_arriving_venue;
 use marquee_ledger::change::OutboxTask;
 use marquee_ledger::migration::{
-    Blob, MigrationAction, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind, check_untrusted_batch,
+    Blob, Cutover, MigrationAction, MigrationPhase, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind,
+    check_untrusted_batch,
 };
 use marquee_ledger::{
-    Command, FatalError, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, RequestKey, record,
+    Command, FatalError, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, RequestKey, levels, record,
 };
 
 use crate::fixture::{self, PERFORMANCE, TestLedger, VENUE};
@@ -124,4 +125,33 @@ fn the_audit_finds_rows_that_contradict_each_other() {
     ] {
         assert!(!audit_batches(vec![sound_rows(), vec![forged.clone()]]).is_empty(), "{forged:?}");
     }
+}
+
+#[test]
+fn a_cutover_without_an_audit_drops_a_charge_whose_order_did_not_arrive() {
+    let mut rows = sound_rows();
+    let stored = rows.iter().find(|row| row.name.shelf == TableKind::Task).unwrap();
+    let mut orphan: OutboxTask = record::decode(&stored.value.as_ref().unwrap().0).unwrap();
+    let OutboxTask::Charge { order, .. } = &mut orphan else { panic!("{orphan:?}") };
+    *order = OrderId::from_parts(1, VENUE, 999);
+    rows.push(task_row(&orphan));
+
+    let mut destination = TestLedger::new();
+    destination.level = levels::ASSIGNED_VENUES;
+    for action in [
+        MigrationAction::Await { attempt: 1 },
+        MigrationAction::Arrive(RowBatch::new(1, 0, rows, Vec::new(), None)),
+    ] {
+        destination.apply_command(migration_command(1, action)).unwrap();
+    }
+    let state = destination.read(|reader| reader.migration_state(VENUE)).unwrap();
+    let MigrationPhase::Arriving(arrival) = state.stage else { panic!("{state:?}") };
+    let departure = destination.read(|reader| reader.handover_point()).unwrap();
+    let last = RowBatch::new(1, 1, Vec::new(), Vec::new(), None);
+    let cutover = Cutover { last, digest: arrival.digest, departure, lost_after: Some(departure.counter) };
+    destination.apply_command(migration_command(1, MigrationAction::Settle(cutover))).unwrap();
+    let tasks = destination.read(|reader| reader.tasks(0, 9)).unwrap();
+    let charges: Vec<_> =
+        tasks.iter().filter(|(_number, task)| matches!(task, OutboxTask::Charge { .. })).collect();
+    assert!(charges.len() == 1 && charges[0].1 != orphan, "{tasks:?}");
 }

@@ -24,6 +24,7 @@ use tokio::time::Instant;
 use crate::context::NodeContext;
 use crate::local_records::LocalRecords;
 use crate::queries::ReadQuery;
+use crate::queue::QueueKey;
 use crate::replica::{Failure, Replica, Snapshot};
 
 const RECORD_NAME: &str = "venue-secrets";
@@ -120,6 +121,24 @@ impl Replica {
     /// with the request secret must stay valid.
     #[must_use]
     pub fn venue_secret(&self, venue: u32) -> Option<SecretKey> {
+        self.known_venue_secret(venue).filter(|_secret| self.feature_level() >= levels::ASSIGNED_VENUES)
+    }
+
+    /// Returns the key for a venue's waiting rooms. Any full node signs their tokens, so during an upgrade this node also
+    /// accepts the venue's secret before it uses it.
+    #[must_use]
+    pub fn queue_key(&self, request_secret: &[u8; 32], venue: u32) -> QueueKey {
+        let own = QueueKey::derive(request_secret);
+        let Some(secret) = self.known_venue_secret(venue) else { return own };
+        let of_venue = QueueKey::derive(&secret);
+        if self.feature_level() >= levels::ASSIGNED_VENUES {
+            of_venue.also_accepting(own)
+        } else {
+            own.also_accepting(of_venue)
+        }
+    }
+
+    fn known_venue_secret(&self, venue: u32) -> Option<SecretKey> {
         // Events and branches never move.
         if venue == 0 || venue >= GROUP_PARTITION_FLAG {
             return None;
@@ -132,14 +151,14 @@ impl Replica {
             let view = context.views.current();
             (!view.offices().is_empty()).then(|| derive(cluster_secret, &view, venue))?
         };
-        (self.feature_level() >= levels::ASSIGNED_VENUES).then(|| SecretKey::new(secret))
+        Some(SecretKey::new(secret))
     }
 
     /// Returns whether a request is the retry of one from before the venue had a secret. `key_ids` are its idempotency
     /// keys under this node's request secret. Call it on the venue's leader.
     ///
     /// # Errors
-    /// If too many lookups are waiting.
+    /// If too many lookups are waiting, or the venue is leaving this group.
     #[compile_once]
     pub async fn predates_venue_secret(&self, venue: u32, key_ids: Vec<u128>) -> Result<bool, Failure> {
         let first_used = &self.context().venue_secrets.first_used;

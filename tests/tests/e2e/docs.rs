@@ -17,7 +17,8 @@ const GENERATED_MARKER: &str = "<!-- The rest of this page is generated. Update 
 
 /// Prefixes of the metrics that need an active waiting room, an SMTP server, a backup or HTTPS. `tests/monitoring`
 /// checks them.
-const CONDITIONAL_METRICS: [&str; 5] = [
+const CONDITIONAL_METRICS: [&str; 6] = [
+    "marquee_box_office_closed",
     "marquee_waiting_room_",
     "marquee_email_send",
     "marquee_email_servers_",

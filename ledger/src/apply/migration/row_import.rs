@@ -10,6 +10,7 @@ use crate::change::OutboxTask;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::journal::KeyLookup;
+use crate::levels;
 use crate::migration::{
     DestinationProgress, Digest, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind, TrackedTable,
     encode_order_for_transfer, venue_from_key,
@@ -136,6 +137,13 @@ impl LedgerEntry<'_> {
         }
         self.tables.arriving.retain_in((venue, 0)..=(venue, u64::MAX), |_number, _task| false)?;
         for task in tasks {
+            // A takeover cannot reject its data, and a compromised box office must not be able to stop this group.
+            if self.level >= levels::ASSIGNED_VENUES
+                && let OutboxTask::Charge { order, .. } | OutboxTask::Refund { order, .. } = &task
+                && tables::read_order(&*self.tables.orders, *order)?.is_none()
+            {
+                continue;
+            }
             let number = Some(self.add_migrated_task(task.clone())?);
             match task {
                 OutboxTask::Charge { order, .. } => {

@@ -134,20 +134,19 @@ async fn move_venues(worker: &Worker, replica: &Replica) {
             tokio::select! {
                 biased;
                 round = &mut round => break round.unwrap_or_default(),
-                () = background.wait_for_frozen() => {}
+                () = background.drive() => {}
             }
         };
         for (placement, state) in round.box_office_moves {
             background.venues.insert(placement.venue);
-            let attempt = worker.run_round(advance_venue(replica, placement, state));
-            background.attempts.push(attempt.map(move |is_frozen| (placement.venue, is_frozen)).boxed());
+            background.attempts.push(advance_until_thawed(worker, replica, placement, state).boxed());
         }
         let pause = if round.is_frozen { FROZEN_RETRY_DELAY } else { CHECK_INTERVAL };
         tokio::select! {
             changed = changes.changed() => if changed.is_err() { return },
             changed = homes.changed() => if changed.is_err() { return },
             () = tokio::time::sleep(pause) => {}
-            () = background.wait_for_frozen() => tokio::time::sleep(FROZEN_RETRY_DELAY).await,
+            () = background.drive() => {}
         }
     }
 }
@@ -157,21 +156,36 @@ async fn move_venues(worker: &Worker, replica: &Replica) {
 #[derive(Default)]
 struct BackgroundMoves<'w> {
     venues: BTreeSet<u32>,
-    /// Each returns its venue, and whether it left the venue frozen.
-    attempts: FuturesUnordered<BoxFuture<'w, (u32, bool)>>,
+    /// Each returns its venue.
+    attempts: FuturesUnordered<BoxFuture<'w, u32>>,
 }
 
 impl BackgroundMoves<'_> {
-    /// Drives the attempts until one is interrupted while its venue is frozen.
-    async fn wait_for_frozen(&mut self) {
-        while let Some((venue, is_frozen)) = self.attempts.next().await {
+    /// Drives the attempts, and never returns.
+    async fn drive(&mut self) {
+        while let Some(venue) = self.attempts.next().await {
             self.venues.remove(&venue);
-            if is_frozen {
-                return;
-            }
         }
         std::future::pending().await
     }
+}
+
+/// Runs a venue's next step, and repeats it for as long as it leaves the venue frozen, whatever else the group is moving.
+/// Returns the venue's number.
+async fn advance_until_thawed(
+    worker: &Worker,
+    replica: &Replica,
+    mut placement: Placement,
+    mut state: MigrationState,
+) -> u32 {
+    let venue = placement.venue;
+    while worker.run_round_if_leader(advance_venue(replica, placement, state)).await == Some(true) {
+        tokio::time::sleep(FROZEN_RETRY_DELAY).await;
+        let placed = replica.context().views.current().placements().get(&venue).copied();
+        let Some(current) = placed.zip(read_venue_state(replica, venue)) else { break };
+        (placement, state) = current;
+    }
+    venue
 }
 
 /// The result of one pass over all venues.

@@ -19,8 +19,8 @@ const PURPOSE_VISITOR: u8 = 3;
 #[derive(Clone)]
 pub struct QueueKey {
     signing: Zeroizing<[u8; 32]>,
-    /// The key that signed before the venue had a secret.
-    earlier: Option<Zeroizing<[u8; 32]>>,
+    /// A second key that only verifies.
+    alternative: Option<Zeroizing<[u8; 32]>>,
 }
 
 /// A visitor's claim to a place in one room.
@@ -71,19 +71,15 @@ impl QueueKey {
         Self::from_bytes(blake3::derive_key("marquee 2026 waiting room", request_secret))
     }
 
-    /// Returns the key for a venue's rooms, given the node's request secret and the
-    /// [venue's secret](crate::replica::Replica::venue_secret).
-    #[must_use]
-    pub fn for_venue(request_secret: &[u8; 32], venue_secret: Option<&[u8; 32]>) -> Self {
-        let own = Self::derive(request_secret);
-        let Some(venue_secret) = venue_secret else { return own };
-        Self { earlier: Some(own.signing), ..Self::derive(venue_secret) }
+    /// Returns a key that signs like this one, and also accepts what `other` has signed.
+    pub(crate) fn also_accepting(self, other: Self) -> Self {
+        Self { alternative: Some(other.signing), ..self }
     }
 
     /// Wraps a key that [`to_bytes`](Self::to_bytes) returned.
     #[must_use]
     pub fn from_bytes(bytes: [u8; 32]) -> Self {
-        Self { signing: Zeroizing::new(bytes), earlier: None }
+        Self { signing: Zeroizing::new(bytes), alternative: None }
     }
 
     /// Returns the key itself, for a node that cannot derive it.
@@ -143,7 +139,7 @@ impl QueueKey {
     fn verify(&self, purpose: u8, text: &str) -> Option<Vec<u8>> {
         let (bytes, tag) = split_tag(text)?;
         // `blake3::Hash` compares in constant time.
-        let mut keys = std::iter::once(&self.signing).chain(&self.earlier);
+        let mut keys = std::iter::once(&self.signing).chain(&self.alternative);
         keys.any(|key| Self::hash(key, purpose, &bytes) == tag).then_some(bytes)
     }
 

@@ -65,7 +65,12 @@ impl Replica {
     /// Returns `false` if this leader sells `venue`, and has neither proposed nor applied a ledger command with `key`.
     /// Unlike [`is_key_unused`](Self::is_key_unused), it does not confirm that this node is still the leader.
     pub(crate) async fn may_know_key(&self, venue: u32, key: RequestKey) -> Result<bool, Failure> {
-        Ok(self.0.pending_keys.contains(key) || !self.look_up_key(venue, key).await?)
+        let is_used = self.0.pending_keys.contains(key) || !self.look_up_key(venue, key).await?;
+        // Every key counts as used once the venue is frozen. Only its next owner can tell.
+        if is_used && !self.sells_venue(venue)? {
+            return Err(Failure::Moved { group: self.0.id });
+        }
+        Ok(is_used)
     }
 
     /// Returns whether the applied state leaves the key unused.

@@ -246,7 +246,7 @@ impl Outbox {
     ) -> Result<(), GatewayError> {
         let venue = order.partition();
         let view = self.0.replica.context().views.current();
-        if view.office_of(self.0.replica.id()).is_some()
+        if view.is_run_by_office(self.0.replica.id())
             || !view.offices().values().any(|office| office.covers_partition(venue))
         {
             return Ok(());

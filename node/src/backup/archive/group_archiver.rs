@@ -8,6 +8,7 @@ use marquee_cluster::assignments::is_copy_of_closed_office;
 use marquee_cluster::replica::Replica;
 use marquee_http::monitor::ArchiveLag;
 use marquee_replication::{CommittedEntry, NodeId};
+use marquee_services::NodeServices as _;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -114,10 +114,7 @@ pub async fn admit_hold(
 /// Returns the key for the tokens and passes of a performance's room.
 #[must_use]
 pub fn queue_key(node: &dyn NodeServices, performance: PerformanceId) -> QueueKey {
-    QueueKey::for_venue(
-        node.request_secret(),
-        node.replica().venue_secret(performance.partition()).as_deref(),
-    )
+    node.replica().queue_key(node.request_secret(), performance.partition())
 }
 
 /// Returns the identity that owns a new place. A guest without a cookie gets a random one.
