@@ -556,6 +556,7 @@ async fn process_scan(
     let (passed_at_ms, by) = (form.passed_at_ms(), worker.name.clone());
     let scan =
         Scan { key, ticket, performance, serial, gate, is_exit: form.is_exit, passed_at_ms, by, day: None };
+    let may_be_promoted = may_miss_promotion(app);
     let ScanResult { denial, first, count } = match door::submit_scan(&app.replica, scan).await {
         Err(SalesError::Refused(Refusal::UnknownPerformance)) => {
             return Ok(CheckinResult::refused(Denial::Unknown, shown));
@@ -570,7 +571,7 @@ async fn process_scan(
     let (first_at, first_gate) = first.map(|first| (format_timestamp(first.at_ms), first.gate)).unzip();
     let is_inconclusive =
         form.code.as_deref().is_some_and(|code| TicketClaims::names_cluster_key(code.trim()))
-            && is_offline_box_office(app)
+            && may_be_promoted
             && read_ledger(&app.replica, |ledger| door::is_newer_than_ledger(ledger, &claims))?;
     Ok(CheckinResult {
         result,
@@ -583,12 +584,11 @@ async fn process_scan(
     })
 }
 
-/// Returns whether this node is a box office that reaches no full node. It then cannot know whether its venues were
-/// taken over and sell elsewhere.
-fn is_offline_box_office(app: &App) -> bool {
-    let view = app.replica.context().views.current();
-    view.is_box_office(app.geo.local_node_id())
-        && !view.nodes().keys().any(|node| !view.is_box_office(*node) && app.is_peer_alive(*node))
+/// Returns whether this node is a box office without current news from the directory. It then cannot know whether its
+/// venues were taken over and sell elsewhere. That lasts a little longer than an outage.
+fn may_miss_promotion(app: &App) -> bool {
+    app.replica.context().views.current().is_box_office(app.geo.local_node_id())
+        && !crate::web::staleness::is_directory_current(app)
 }
 
 /// Returns the ticket id, performance and serial that the ticket's current QR code would contain, for a

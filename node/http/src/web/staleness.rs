@@ -88,6 +88,12 @@ pub fn stale_data_age(app: &App) -> Option<Duration> {
     (oldest > FRESH_AGE_MAX).then_some(oldest)
 }
 
+/// Returns whether the directory's change feed has reached this node lately.
+pub(crate) fn is_directory_current(app: &App) -> bool {
+    let feed = app.replica.context().spread.feed();
+    feed.and_then(|feed| feed.staleness(DIRECTORY_GROUP)).is_some_and(|age| age <= FRESH_AGE_MAX)
+}
+
 /// Returns why a node that has just started may still return 404 or incomplete search results, if it may. Once this
 /// has returned `None`, it always does.
 pub(crate) fn warm_up_reason(app: &App) -> Option<&'static str> {

@@ -212,7 +212,11 @@ export class Gate extends EventTarget {
   /** Reports what is unsent and reads the counts; the gate is alone for as long as that fails. */
   async #pulse() {
     try {
-      const due = () => this.unsent().filter(({ form }) => !this.#deferred.has(form.key));
+      const due = () => {
+        // An exit must not overtake the deferred entry of its ticket.
+        const waiting = new Set(this.unsent().filter(({ form }) => this.#deferred.has(form.key)).map(({ ticket }) => ticket));
+        return this.unsent().filter(({ ticket }) => !waiting.has(ticket));
+      };
       while (due().length > 0) await this.#report(due().slice(0, BATCH_MAX));
       const ids = this.lists.chosen().map(({ id }) => id);
       for (const count of await downloadCounts(this.lists, ids, PULSE_MS)) this.counts.set(count.performance_id, count);

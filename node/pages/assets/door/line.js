@@ -12,6 +12,7 @@ export class Failed extends Error {
   constructor(code = "offline", status = 0) {
     super(code);
     this.code = code;
+    this.isInvalid = status === 400 || status === 422;
     /** Whether the key or the account does not count at this office. A network's own sign-in page has no code, and is no such case. */
     this.isShutOut = code === "forbidden" || (status === 401 && code !== "offline");
   }

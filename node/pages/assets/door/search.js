@@ -6,6 +6,7 @@ import { t } from "../texts.js";
 import { findOldTicket } from "./barcodes.js";
 import { TICKET_NUMBER, TICKET_PREFIX } from "./codes.js";
 import { groupByLength } from "./downloads.js";
+import { Failed } from "./line.js";
 import { button, dotted, form, notice, when } from "./parts.js";
 import { barcodeReadings } from "./readings.js";
 
@@ -70,16 +71,28 @@ export class Search {
 
   /** @param {string} q */
   async #bookings(q) {
-    const { line, post } = this.#lists;
-    /** @type {{items: Booking[], next: string | null}[]} */
-    const pages = await Promise.all(groupByLength(this.#lists.chosen().map(({ id }) => id)).map((ids) => {
-      return line.ask(`/v1/offices/${post.office.id}/bookings?performance_id=${ids.join()}&${new URLSearchParams({ q, limit: String(FOUND_MAX) })}`);
-    }));
+    const nowMs = this.#lists.clock.nowMs();
+    const distance = (/** @type {{starts_at: string}} */ date) => Math.abs(Date.parse(date.starts_at) - nowMs);
+    // The node fills the page in this order, so the guests at the door come first.
+    const ids = [...this.#lists.chosen()].sort((a, b) => distance(a) - distance(b)).map(({ id }) => id);
+    const pages = (await Promise.all(groupByLength(ids).map((group) => this.#pages(q, group)))).flat();
     // A booking number is found whichever performance is asked.
     const bookings = new Map(pages.flatMap(({ items }) => items).map((booking) => [booking.id, booking]));
     const cards = [...bookings.values()].map((booking) => this.#card(booking));
     if (pages.some(({ next }) => next)) cards.push(notice("", t("door-found-more")));
     return cards.length > 0 ? cards : [notice("", t("door-found-nobody"))];
+  }
+
+  /** @type {(q: string, ids: string[]) => Promise<{items: Booking[], next: string | null}[]>} */
+  async #pages(q, ids) {
+    const { line, post } = this.#lists;
+    try {
+      return [await line.ask(`/v1/offices/${post.office.id}/bookings?performance_id=${ids.join()}&${new URLSearchParams({ q, limit: String(FOUND_MAX) })}`)];
+    } catch (error) {
+      // During an upgrade, the venue's node may accept only one performance.
+      if (!(error instanceof Failed && error.isInvalid && ids.length > 1)) throw error;
+      return (await Promise.all(ids.map((id) => this.#pages(q, [id])))).flat();
+    }
   }
 
   /** @param {Booking} booking */

@@ -71,15 +71,18 @@ pub fn staff_host(replica: &Replica, office: NodeId) -> Option<String> {
     replica.context().assignments().staff_url(office).filter(|url| url.starts_with("https://")).map(url_host)
 }
 
-/// Returns whether `host` is a name of the shop, of a seller or of a node other than `office`. A certificate for it
-/// would let that box office impersonate them. Only a full node knows all of these names.
+/// Returns whether `host` is a name of the shop, of a seller or of a node other than `office`, or receives the shop's
+/// cookies. A certificate for it would let that box office impersonate them. Only a full node knows all of these names.
 #[must_use]
 pub fn is_host_of_others(replica: &Replica, office: NodeId, host: &str) -> bool {
     let view = replica.context().views.current();
     let mut other_nodes = view.members().filter(|node| node.id != office);
     is_listed_host(replica, host)
         || owner_of_host(replica, host) != HostOwner::Platform
-        || other_nodes.any(|node| url_host(&node.facts.http) == host)
+        || shares_cookies(replica, host)
+        || other_nodes.any(|node| {
+            url_host(&node.facts.http) == host || staff_host(replica, node.id).as_deref() == Some(host)
+        })
 }
 
 /// Replaces the host in the platform's base URL.

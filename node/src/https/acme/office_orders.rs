@@ -75,7 +75,9 @@ impl OfficeOrders {
         }
         let host = staff_host(replica, office).ok_or("the box office has no staff URL")?;
         if is_host_of_others(replica, office, &host) {
-            return Err(format!("{host} is a host name of the shop, of another node or of a seller"));
+            return Err(format!(
+                "{host} is a host name of the shop, of another node or of a seller, or is within the cookie domain"
+            ));
         }
         if !csr::requests_only(&request.csr, &host) {
             return Err(format!("the certificate signing request is not for {host} alone"));
