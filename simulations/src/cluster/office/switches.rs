@@ -247,9 +247,12 @@ async fn work_shift(mut clerk: Staff, till: TillId, is_closing_time: Arc<AtomicB
 async fn request_closing(mut manager: SimClient, venue: u32) -> Option<()> {
     manager.reaches = |node| *node != BOX_OFFICE;
     let close = move |replica: Replica| async move {
-        assignments::close(&replica, venue).await.map_err(|error| match error {
-            AssignmentError::Failed(_) => RequestError::Unknown,
-            refusal => RequestError::Broken(refusal.to_string()),
+        assignments::close(&replica, venue).await.map_err(|error| {
+            if matches!(error, AssignmentError::Failed(_)) {
+                RequestError::Unknown
+            } else {
+                RequestError::Broken(error.to_string())
+            }
         })
     };
     manager.call_with_retries("closing the box office".to_owned(), close).await?;
