@@ -9,6 +9,7 @@ use crate::record;
 use crate::tables::{TableNames, id_key};
 
 type Row<const N: usize, V> = (AccessGuard<'static, &'static [u8; N]>, AccessGuard<'static, V>);
+type EncodedTask = (u64, AccessGuard<'static, &'static [u8]>);
 type Rows<T> = Box<dyn Iterator<Item = Result<T, FatalError>>>;
 
 #[derive(Clone, Copy)]
@@ -50,7 +51,7 @@ impl Scope<'_> {
     }
 
     /// Returns the encoded outbox tasks with their numbers.
-    pub(super) fn tasks(self) -> Result<Rows<(u64, AccessGuard<'static, &'static [u8]>)>, FatalError> {
+    pub(super) fn tasks(self) -> Result<Rows<EncodedTask>, FatalError> {
         Ok(if let Some(venue) = self.arriving {
             let rows =
                 self.state.open_table(self.names.staged_tasks())?.range((venue, 0)..=(venue, u64::MAX))?;

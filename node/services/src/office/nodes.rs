@@ -163,7 +163,9 @@ impl From<AssignmentError> for Problem {
             AssignmentError::StillOpening | AssignmentError::WaitingRoom => {
                 Self::new(kinds::BOX_OFFICE_BUSY).detail(detail)
             }
-            _ => Self::new(kinds::CLUSTER_REFUSES).detail(detail),
+            AssignmentError::AtOtherOffice(_) | AssignmentError::TooMany | AssignmentError::NoRegion | _ => {
+                Self::new(kinds::CLUSTER_REFUSES).detail(detail)
+            }
         }
     }
 }
