@@ -8,4 +8,4 @@ mod recording;
 pub mod search;
 
 pub use delivery::AuditQueue;
-pub(crate) use recording::record_request;
+pub(crate) use recording::{record_forwarded, record_request};

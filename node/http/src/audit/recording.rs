@@ -3,14 +3,15 @@
 use std::time::Duration;
 
 use axum::extract::{Request, State};
-use axum::http::{StatusCode, header};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use marquee_cluster::audit_notes::{self, AuditNotes};
 use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::follow_leader;
 use marquee_cluster::trace;
-use marquee_ledger::{ConversationId, OrderId, TicketId};
+use marquee_ledger::{ConversationId, OrderId, RequestKey, TicketId};
 use marquee_services::access::is_allowed;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::accounts::{Claims, Role};
@@ -21,6 +22,8 @@ use marquee_state::partition::Partition;
 use super::delivery;
 use crate::extract::{Access, Caller, PageCaller};
 use crate::routing::{AccessRule, Auditing, Route, RouteFlag, decoded_id};
+use crate::web::cookies;
+use crate::web::dispatch::IDEMPOTENCY_KEY;
 use crate::{App, Problem, kinds};
 
 /// The longest wait for a conversation. Without it, an entry reaches only the platform's log.
@@ -50,34 +53,77 @@ pub(crate) async fn record_request(
         // The handler reports invalid credentials.
         None => Caller::authenticate(&mut parts, &app).ok(),
     };
-    let is_read = route.method.is_safe();
     let by = caller.and_then(|caller| caller.account().ok().copied());
-    let Some(by) =
-        by.filter(|by| route.policy().auditing.includes_members() || by.roles.may_act_as(Role::Support))
-    else {
+    let Some(by) = by.filter(|by| may_be_recorded(route, by)) else {
         return next.run(Request::from_parts(parts, body)).await;
     };
     let id = decoded_id(&parts.method, parts.uri.path()).into_owned();
     let granted = parts.extensions.get::<Access>().map(|access| access.0.organization);
-    let timeout = app.settings.limits.request_timeout;
-    let run = Box::pin(
-        AuditedRequest { app, route, action, by, id, granted }.run(Request::from_parts(parts, body), next),
-    );
-    if is_read {
-        return run.await;
-    }
-    // A write has its own task, so that a client cannot avoid the entry by disconnecting.
-    let run = follow_leader::inherit(tokio::time::timeout(timeout, run));
-    match tokio::spawn(trace::scope(trace::current(), run)).await {
-        Ok(Ok(response)) => response,
-        Ok(Err(_elapsed)) => Problem::new(kinds::TIMED_OUT).into_response(),
-        Err(error) => Problem::unexpected(&error).into_response(),
-    }
+    let handled = audit_notes::collect(next.run(Request::from_parts(parts, body)));
+    AuditedRequest { app, route, action, by, id, granted }.run(handled).await
+}
+
+/// Like [`record_request`], for a request that this node forwards to a confined box office, which may not write entries.
+/// The entry has no details, because only the box office knows them.
+pub(crate) async fn record_forwarded<F: Future<Output = Response> + Send + 'static>(
+    app: &App,
+    route: &'static Route,
+    venue: u32,
+    parts: Parts,
+    forward: impl FnOnce(Parts) -> F,
+) -> Response {
+    let by = || token_claims(app, &parts.headers).filter(|by| may_be_recorded(route, by));
+    let Some((action, by)) = route.policy().auditing.action().and_then(|action| Some((action, by()?))) else {
+        return forward(parts).await;
+    };
+    let id = decoded_id(&parts.method, parts.uri.path()).into_owned();
+    let venue = app.replica.catalog_cache().read().venue_by_number(venue).map(|venue| venue.id);
+    let granted = Resource::from_id(&id)
+        .or(venue.map(Resource::Venue))
+        .filter(|resource| is_allowed(&app.replica, &by, Permission::View, *resource))
+        .and_then(|resource| resource.organization(&app.replica.catalog_cache().read()));
+    let key = parts.headers.get(IDEMPOTENCY_KEY).map(|key| {
+        let hash = blake3::hash(format!("{} {} {key:?}", by.account, parts.uri).as_bytes());
+        RequestKey { id: hash.as_bytes().first_chunk().copied().map_or(0, u128::from_be_bytes), body: 0 }
+    });
+    let response = forward(parts);
+    let handled = async move { (response.await, AuditNotes { key, ..AuditNotes::default() }) };
+    AuditedRequest { app: app.clone(), route, action, by, id, granted }.run(handled).await
+}
+
+fn may_be_recorded(route: &Route, by: &Claims) -> bool {
+    route.policy().auditing.includes_members() || by.roles.may_act_as(Role::Support)
+}
+
+/// Identifies the caller without authorizing anything. The handler checks the CSRF token and the rate limit.
+fn token_claims(app: &App, headers: &HeaderMap) -> Option<Claims> {
+    let token = match headers.get(header::AUTHORIZATION) {
+        Some(value) => value.to_str().ok()?.split_once(' ')?.1.trim(),
+        None => cookies::get(headers, cookies::ACCESS_TOKEN_COOKIE)?,
+    };
+    app.tokens.check(token, app.now_ms()).ok()
 }
 
 impl AuditedRequest {
-    async fn run(self, request: Request, next: Next) -> Response {
-        let (response, notes) = audit_notes::collect(next.run(request)).await;
+    async fn run(self, handled: impl Future<Output = (Response, AuditNotes)> + Send + 'static) -> Response {
+        let (is_read, timeout) = (self.route.method.is_safe(), self.app.settings.limits.request_timeout);
+        let run = Box::pin(async move {
+            let (response, notes) = handled.await;
+            self.record(response, notes).await
+        });
+        if is_read {
+            return run.await;
+        }
+        // A write has its own task, so that a client cannot avoid the entry by disconnecting.
+        let run = follow_leader::inherit(tokio::time::timeout(timeout, run));
+        match tokio::spawn(trace::scope(trace::current(), run)).await {
+            Ok(Ok(response)) => response,
+            Ok(Err(_elapsed)) => Problem::new(kinds::TIMED_OUT).into_response(),
+            Err(error) => Problem::unexpected(&error).into_response(),
+        }
+    }
+
+    async fn record(self, response: Response, notes: AuditNotes) -> Response {
         if !self.has_succeeded(response.status(), &notes) {
             return response;
         }

@@ -42,9 +42,9 @@ use crate::web::redirect_reads;
 use crate::web::request_pipeline::PeerIp;
 use crate::web::shedding;
 use crate::web::trace_headers;
-use crate::{extract, routes, web::page_session};
+use crate::{audit, extract, routes, web::page_session};
 
-const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+pub(crate) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 /// Tells the leader which account shard a request was routed by, so that it can detect an outdated directory.
 pub(crate) const SHARD_HEADER: HeaderName = HeaderName::from_static("marquee-shard");
 /// RFC 9111 made this header obsolete, but its code 110 is still the simplest way to flag a stale response.
@@ -244,6 +244,15 @@ async fn route_to_leader(
             None => forward_to_leader(front, servers, owner, parts, body).await,
         };
         return redirect_reads::delete_marker(&front.app, response);
+    }
+    if front.app.is_remote_box_office(context.owning_group(owner, front.app.replica.id()))
+        && found.route.policy().auditing.action().is_some()
+    {
+        let (server, servers) = (front.clone(), Arc::clone(servers));
+        let forward =
+            move |parts| async move { forward_to_leader(&server, &servers, owner, parts, body).await };
+        return Box::pin(audit::record_forwarded(&front.app, found.route, owner.venue(), parts, forward))
+            .await;
     }
     forward_to_leader(front, servers, owner, parts, body).await
 }
