@@ -25,7 +25,8 @@ async function begin() {
     if (!(error instanceof Refused)) throw error;
     if ([401, 403].includes(error.status)) return signIn(error);
     if (error.status === 404 && named === kept("office")) keep("office", null);
-    show(t("till-title"), notice("bad", error.status === 404 ? t("till-no-office") : explain(error)), row(button(t("try-again"), begin)));
+    const hint = document.body.dataset.boxOffice && error.code === "not-home" ? make("p", {}, t("office-closed-offline")) : null;
+    show(t("till-title"), notice("bad", error.status === 404 ? t("till-no-office") : explain(error)), hint, row(button(t("try-again"), begin)));
   }
 }
 
@@ -72,7 +73,7 @@ function signIn(refusal) {
     field(t("office-name"), "name", { required: true, autocomplete: "username" }),
     field(t("office-password"), "password", { required: true, type: "password", maxlength: null, autocomplete: "current-password" }),
     make("button", { class: "button" }, t("till-sign-in")),
-  ), account);
+  ), account, document.body.dataset.boxOffice ? make("p", { class: "soft small" }, t("office-account-needs-internet")) : null);
 }
 
 /** @param {string} title @param {import("../office/forms.js").Child[]} children */

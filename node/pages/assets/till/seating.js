@@ -7,6 +7,7 @@ import { HallMap } from "../office/hall-map.js";
 import { t } from "../texts.js";
 import { list } from "../words.js";
 import { keep } from "./connection.js";
+import { matching } from "./matching.js";
 
 /** @import { Package, Performance, Place } from "../office/shapes.js" */
 /** @import { Stock } from "./stock.js" */
@@ -102,7 +103,7 @@ export class Seating {
     if (!this.source) return;
     const places = this.source.best(quantity, this.where.value);
     this.counter.basket.choose(places, this.where.value);
-    if (places.length === 0) throw mistake(t("till-none-together"));
+    if (places.length === 0) throw mistake(this.source.best(1, this.where.value).length > 0 ? t("till-none-together") : t("till-none-left"));
     this.counter.panel.usualTender()?.focus({ preventScroll: true });
   }
 
@@ -130,9 +131,9 @@ export class Seating {
       this.open(date);
     };
     const show = () => {
-      const words = search.querySelector("input").value.toLowerCase().split(/\s+/);
+      const query = search.querySelector("input").value;
       const offered = counter.dates.filter(({ id }) => !choice || choice.performance_ids.includes(id));
-      const dates = offered.filter((date) => words.every((word) => dateWords(office, date).toLowerCase().includes(word)));
+      const dates = matching(offered, query, (date) => dateWords(office, date));
       found.replaceChildren(...dates.slice(0, DATES_SHOWN).map((date) => button(this.#label(date), () => choose(date), { look: "quiet option" })));
       if (dates.length === 0) found.append(t("till-nothing-found"));
     };

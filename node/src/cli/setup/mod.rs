@@ -191,6 +191,11 @@ pub(super) fn join(args: &JoinArgs) -> Result<ExitCode, CliError> {
                  marquee cluster assign --to {node} --staff-url {url}",
                 url.host()
             ));
+        } else if confined {
+            output::line(&format!(
+                "  On a full node, assign its venue: marquee cluster assign VENUE --to {node} --staff-url {}",
+                args.node.public_url
+            ));
         }
     }
     Ok(ExitCode::SUCCESS)

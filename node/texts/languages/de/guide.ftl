@@ -103,5 +103,5 @@ guide-map-missing-words = Der Server ist nicht erreichbar. Prüfen Sie Ihre Verb
 guide-try-again = Noch einmal versuchen
 guide-no-page = Diese Seite gibt es nicht
 guide-no-page-words = Vielleicht ist die Adresse falsch geschrieben, oder was hier war, ist fort.
-guide-stale = Sie sehen, was hier vor 40 Sekunden bekannt war. Was frei ist, kann sich geändert haben; kaufen können Sie gleich wieder.
+guide-stale = Sie sehen den Stand von vor 40 Sekunden. Inzwischen können Plätze vergeben sein, und manche Buchungen sind gerade nicht möglich.
 guide-moved = Der bisherige Server antwortet nicht; Sie machen auf diesem weiter.

@@ -31,6 +31,7 @@ till-best = Beste Plätze
 till-where = Bereich für die besten Plätze
 till-anywhere = Überall
 till-none-together = So viele sind nicht nebeneinander frei. Wählen Sie die Plätze einzeln.
+till-none-left = Für diese Auswahl sind keine Tickets frei.
 till-next-best = Diese Plätze wurden eben anderswo vergeben. Die nächstbesten sind gewählt.
 till-gone = Eben anderswo vergeben: { $places }.
 till-other-pool = Das braucht einen eigenen Verkauf. Schließen Sie erst diesen ab.

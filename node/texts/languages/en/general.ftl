@@ -12,7 +12,7 @@ refunds = Refunds
 for-developers = For developers
 promise = The price you see is the price you pay.
 # $age: how long ago, such as "12 seconds".
-stale = Last updated { $age } ago. Availability may have changed; booking will be back in a moment.
+stale = Last updated { $age } ago. Availability may have changed, and some bookings may not be possible right now.
 site-description = Tickets for theater, concerts, movies and sports. Pick your seats on a live map and pay what you see.
 search = Search
 search-everything = Everything

@@ -103,5 +103,5 @@ guide-map-missing-words = The server cannot be reached. Check your connection an
 guide-try-again = Try again
 guide-no-page = Page not found
 guide-no-page-words = The address may be mistyped, or the page may have been removed.
-guide-stale = Last updated 40 seconds ago. Availability may have changed; booking will be back in a moment.
+guide-stale = Last updated 40 seconds ago. Availability may have changed, and some bookings may not be possible right now.
 guide-moved = The server stopped responding, so we moved you to this one.

@@ -33,6 +33,7 @@ till-best = Best seats
 till-where = Area to search for best seats
 till-anywhere = Anywhere
 till-none-together = Not enough adjacent seats are available. Select them individually.
+till-none-left = No tickets are available for this choice.
 till-next-best = Those seats were just taken. The next best seats are selected.
 till-gone = No longer available: { $places }.
 till-other-pool = These seats need a separate sale. Finish the current one first.

@@ -103,5 +103,5 @@ guide-map-missing-words = No se puede acceder al servidor. Compruebe su conexió
 guide-try-again = Intentar de nuevo
 guide-no-page = No existe esa página
 guide-no-page-words = Quizá la dirección esté mal escrita, o lo que había aquí ya no está.
-guide-stale = Ve lo que aquí se sabía hace 40 segundos. Lo que está libre puede haber cambiado; en un momento podrá volver a comprar.
+guide-stale = Está viendo los datos de hace 40 segundos. La disponibilidad puede haber cambiado y algunas compras no son posibles ahora.
 guide-moved = El servidor en el que estaba no responde, así que continúa en este.

@@ -31,6 +31,7 @@ till-best = Mejores butacas
 till-where = Zona de las mejores butacas
 till-anywhere = Cualquier zona
 till-none-together = No hay tantas libres juntas. Elíjalas una a una.
+till-none-left = No hay entradas disponibles para esta selección.
 till-next-best = Esas butacas acaban de ocuparse. Se han elegido las siguientes mejores.
 till-gone = Ya no disponible: { $places }.
 till-other-pool = Eso requiere una venta aparte. Termine primero esta.
