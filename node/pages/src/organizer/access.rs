@@ -1,9 +1,12 @@
 //! Authorization for the organizer pages, with the same rules as the API.
 
+use std::ops::Deref;
 use std::sync::Arc;
 
-use marquee_http::Problem;
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
 use marquee_http::routing::AccessRule;
+use marquee_http::{App, Problem};
 use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, VenueId};
 use marquee_services::access::is_allowed;
 use marquee_services::catalog::CatalogWriter;
@@ -19,7 +22,7 @@ use super::super::web::visit::{NavItem, PageContext, PageLayout};
 use super::localizer::Localizer;
 use super::view_models::Breadcrumb;
 
-/// An authorized request to the organizer pages.
+/// An authorized request to the organizer pages. Handlers take it as an extractor, and use it as their [`PageContext`].
 pub(super) struct OrganizerContext {
     pub(super) page_context: PageContext,
     pub(super) localizer: Localizer,
@@ -29,30 +32,42 @@ pub(super) struct OrganizerContext {
     /// The route's permission.
     permission: Permission,
     /// Whether the caller acts as a support agent, with access to all orders.
-    pub(super) helps: bool,
+    is_support_agent: bool,
+}
+
+impl FromRequestParts<App> for OrganizerContext {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+        Self::authorize(PageContext::from_request_parts(parts, app).await?)
+    }
+}
+
+impl Deref for OrganizerContext {
+    type Target = PageContext;
+
+    fn deref(&self) -> &PageContext {
+        &self.page_context
+    }
 }
 
 impl OrganizerContext {
-    /// Takes the authorization from the route's guard.
+    /// Takes the authorization from the route's guard. A route for support staff requires their role instead.
     ///
     /// # Errors
-    /// `forbidden` if the route is not one for an organization's members.
+    /// `forbidden` if the route is for neither an organization's members nor support staff.
     pub(super) fn authorize(page_context: PageContext) -> Result<Self, Problem> {
+        if page_context.route.is_some_and(|route| route.who == AccessRule::Support) {
+            return Self::for_support_agent(page_context);
+        }
         let access = page_context.access.as_deref().cloned();
         let (grant, permission) = access.ok_or_else(|| Problem::forbidden("this page is for organizers"))?;
         let writer = CatalogWriter::for_grant(&page_context.app.replica, &grant);
         let localizer = Localizer::new(&page_context);
-        Ok(Self { page_context, localizer, writer, grant, permission, helps: false })
+        Ok(Self { page_context, localizer, writer, grant, permission, is_support_agent: false })
     }
 
-    /// Authorizes a request to an order page. A route for support staff requires their role instead.
-    ///
-    /// # Errors
-    /// See [`authorize`](Self::authorize).
-    pub(super) fn authorize_for_orders(page_context: PageContext) -> Result<Self, Problem> {
-        if page_context.route.is_none_or(|route| route.who != AccessRule::Support) {
-            return Self::authorize(page_context);
-        }
+    fn for_support_agent(page_context: PageContext) -> Result<Self, Problem> {
         let account = page_context.caller.caller().require(Role::Support)?.account;
         // Support agents own nothing in the catalog.
         let writer = CatalogWriter::new(page_context.app.replica.clone(), account, false);
@@ -68,38 +83,38 @@ impl OrganizerContext {
             writer,
             grant,
             permission,
-            helps: true,
+            is_support_agent: true,
         })
     }
 
     /// Returns whether the caller acts as a support agent, with access to all orders.
     pub(super) const fn is_support_agent(&self) -> bool {
-        self.helps
+        self.is_support_agent
     }
 
     /// Returns the path of an order's page.
     pub(super) fn order_path(&self, id: OrderId) -> String {
-        format!("{}/orders/{id}", if self.helps { "/support" } else { "/organizer" })
+        format!("{}/orders/{id}", if self.is_support_agent { "/support" } else { "/organizer" })
     }
 
     /// Returns the breadcrumbs of an order page.
     pub(super) fn order_breadcrumbs(
         &self,
-        showing: &PerformanceDetails,
+        details: &PerformanceDetails,
         when: &FormattedTime,
     ) -> Vec<Breadcrumb> {
-        if self.helps || showing.is_undated() {
+        if self.is_support_agent || details.is_undated() {
             return self.purchase_breadcrumbs();
         }
-        let mut trail = Breadcrumb::performance_trail(&self.localizer, showing, when);
-        let here = format!("/organizer/performances/{}", showing.performance.id);
+        let mut trail = Breadcrumb::performance_trail(&self.localizer, details, when);
+        let here = format!("/organizer/performances/{}", details.performance.id);
         trail.push(Breadcrumb::new(format!("{here}/orders"), self.localizer.t("org-orders")));
         trail
     }
 
     /// Returns the breadcrumbs of an order page that belongs to no single performance.
     pub(super) fn purchase_breadcrumbs(&self) -> Vec<Breadcrumb> {
-        if self.helps {
+        if self.is_support_agent {
             return vec![Breadcrumb::new("/support", self.localizer.t("support-desk"))];
         }
         let orders = Breadcrumb::new("/organizer/orders", self.localizer.t("org-orders"));
@@ -108,7 +123,7 @@ impl OrganizerContext {
 
     /// Returns the layout data of an order page, with the support or organizer navigation item selected.
     pub(super) fn order_page_layout(&self) -> PageLayout {
-        self.page_context.layout(if self.helps { NavItem::Support } else { NavItem::Organize })
+        self.layout(if self.is_support_agent { NavItem::Support } else { NavItem::Organize })
     }
 
     /// Returns whether the caller may see objects that belong to `owner`. Operators see all.
@@ -118,23 +133,17 @@ impl OrganizerContext {
 
     /// Returns whether the caller has a permission for a resource, which may be another organization's.
     pub(super) fn is_allowed(&self, permission: Permission, resource: Resource) -> bool {
-        let replica = &self.page_context.app.replica;
-        self.page_context
-            .caller
-            .claims()
-            .is_some_and(|claims| is_allowed(replica, claims, permission, resource))
+        let replica = &self.app.replica;
+        self.caller.claims().is_some_and(|claims| is_allowed(replica, claims, permission, resource))
     }
 
     fn check_permission(&self, resource: Resource) -> Result<(), Problem> {
-        self.page_context
-            .app
-            .authorize(self.page_context.caller.caller(), self.permission, resource)
-            .map(drop)
+        self.app.authorize(self.caller.caller(), self.permission, resource).map(drop)
     }
 
     /// Loads a venue, checking the route's permission.
     pub(super) fn load_venue(&self, id: VenueId) -> Result<Arc<Venue>, Problem> {
-        let venue = self.page_context.app.replica.catalog_cache().read().venue(id).cloned();
+        let venue = self.app.replica.catalog_cache().read().venue(id).cloned();
         let venue = venue.ok_or_else(|| Problem::not_found("venue"))?;
         self.check_permission(Resource::Venue(id))?;
         Ok(venue)
@@ -142,7 +151,7 @@ impl OrganizerContext {
 
     /// Loads an event or draft, checking the route's permission.
     pub(super) fn load_event(&self, id: EventId) -> Result<Arc<Event>, Problem> {
-        let event = self.page_context.app.replica.catalog_cache().read().event_or_draft(id).cloned();
+        let event = self.app.replica.catalog_cache().read().event_or_draft(id).cloned();
         let event = event.ok_or_else(|| Problem::not_found("event"))?;
         self.check_permission(Resource::Event(id))?;
         Ok(event)
@@ -150,43 +159,39 @@ impl OrganizerContext {
 
     /// Loads a performance, checking the route's permission.
     pub(super) fn load_performance(&self, id: PerformanceId) -> Result<PerformanceDetails, Problem> {
-        let showing = self
-            .page_context
+        let details = self
             .app
             .selling
             .performance_details_or_draft(id)
             .ok_or_else(|| Problem::not_found("performance"))?;
         self.check_permission(Resource::Performance(id))?;
-        Ok(showing)
+        Ok(details)
     }
 
     /// Loads an order for one of the caller's events. Support agents may load any order except their own.
     pub(super) fn load_order(&self, id: OrderId) -> Result<(OrderWithReceipt, PerformanceDetails), Problem> {
         let unknown = || Problem::not_found("order");
-        let proved = self.page_context.app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
-        let showing = self
-            .page_context
-            .app
-            .selling
-            .performance_details_or_draft(proved.order.performance)
-            .ok_or_else(unknown)?;
-        if !self.helps {
-            self.check_permission(Resource::sale(&proved.order))?;
+        let stored = self.app.selling.order_with_receipt(id)?.ok_or_else(unknown)?;
+        let details =
+            self.app.selling.performance_details_or_draft(stored.order.performance).ok_or_else(unknown)?;
+        if !self.is_support_agent {
+            self.check_permission(Resource::sale(&stored.order))?;
         }
         // An organizer may also be the buyer. On these pages they act as the seller.
-        let standing =
-            self.page_context.app.selling.order_role(&proved.order, &self.page_context.credentials());
-        match standing {
+        let role = self.app.selling.order_role(&stored.order, &self.credentials());
+        match role {
             // Support agents must not refund or change orders that they bought themselves.
-            Some(OrderRole::Buyer) if self.helps => Err(Problem::forbidden("you bought this yourself")),
-            Some(OrderRole::Seller | OrderRole::Buyer) => Ok((proved, showing)),
-            Some(OrderRole::Support) if self.helps => Ok((proved, showing)),
+            Some(OrderRole::Buyer) if self.is_support_agent => {
+                Err(Problem::forbidden("you bought this yourself"))
+            }
+            Some(OrderRole::Seller | OrderRole::Buyer) => Ok((stored, details)),
+            Some(OrderRole::Support) if self.is_support_agent => Ok((stored, details)),
             Some(OrderRole::Support) | None => Err(unknown()),
         }
     }
 
     /// Returns whether the caller sees the data of all organizers.
     pub(super) fn is_operator(&self) -> bool {
-        self.page_context.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator))
+        self.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator))
     }
 }

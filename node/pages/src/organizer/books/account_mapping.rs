@@ -53,7 +53,7 @@ pub(in crate::organizer) async fn show_mapping(
         mapping.rates.push(row);
     }
     let page = build_page(&context, &FormState::from_fields(to_fields(&mapping)), mapping.rates.len());
-    context.organizer.page_context.render(&AccountMappingPage { is_saved: query.contains("saved"), ..page })
+    context.organizer.render(&AccountMappingPage { is_saved: query.contains("saved"), ..page })
 }
 
 pub(in crate::organizer) async fn submit_mapping(
@@ -139,7 +139,7 @@ fn build_page(context: &OrganizationContext, filled: &FormState, rate_count: usi
     ];
     groups.extend((0..RATES_MAX.min(rate_count + 2)).map(|index| rate_group(localizer, index)));
     AccountMappingPage {
-        frame: context.organizer.page_context.layout(NavItem::Organize),
+        frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::new("/organizer/accounting", localizer.t("accounting-title"))],
         heading: localizer.t("mapping-title"),
         problem: filled.problem_view(),

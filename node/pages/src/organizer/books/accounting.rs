@@ -24,7 +24,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::reports::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::organizer::reports::venue_reports::ReportSection;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 /// The number of closed periods that one query reads.
 const PERIODS_PER_QUERY: usize = 500;
@@ -104,7 +104,7 @@ pub(in crate::organizer) struct ClosingForm {
 
 /// Shows the settlement report, and the periods if one venue is selected.
 pub(in crate::organizer) async fn show_accounting(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
@@ -112,14 +112,9 @@ pub(in crate::organizer) async fn show_accounting(
     Query(choice): Query<BackgroundChoice>,
     Query(LateChoice { late }): Query<LateChoice>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (app, localizer, is_compared) =
-        (&organizer.page_context.app, &organizer.localizer, gateway.unwrap_or(false));
-    let mut books = settlement::open_books(
-        &organizer.page_context.context(),
-        organizer.grant.organization,
-        &venue.venue_id,
-    )?;
+    let (app, localizer, is_compared) = (&organizer.app, &organizer.localizer, gateway.unwrap_or(false));
+    let mut books =
+        settlement::open_books(&organizer.context(), organizer.grant.organization, &venue.venue_id)?;
     let only = books.venues.first().filter(|_first| books.venues.len() == 1).cloned();
     let (from, to) = settlement::select_period(&mut books, &period.period, &days).await?;
     let last_entry =
@@ -170,8 +165,8 @@ pub(in crate::organizer) async fn show_accounting(
         .into_iter()
         .map(|table| ReportSection::new(localizer, table.sheet(), &table.rows(&settlement, Some(localizer))));
     let venues = Books::new(&app.replica, &organizer.grant).venues.into_iter();
-    organizer.page_context.render(&AccountingPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&AccountingPage {
+        frame: organizer.layout(NavItem::Organize),
         venues: venues
             .map(|listed| (listed.id.to_string(), listed.name, listed.id.to_string() == venue_id))
             .collect(),
@@ -207,36 +202,30 @@ fn describe_late_entry(localizer: &Localizer, venue: &VenueBooks, entry: &BookEn
 
 /// Closes the seller's period through the chosen month, and shows the period.
 pub(in crate::organizer) async fn close_period(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<ClosingForm>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let (key, through) = (posted.idempotency_key(), Some(posted.form.through.as_str()));
     let seller = posted.form.seller.or(Some(organizer.grant.organization));
-    let period =
-        settlement::close_period(&organizer.page_context.context(), key, id, seller, through, None).await?;
+    let period = settlement::close_period(&organizer.context(), key, id, seller, through, None).await?;
     Ok(redirect_to(&period_path(id, &period)))
 }
 
 /// Exports one table of the settlement report. Fails instead of omitting a venue.
 pub(in crate::organizer) async fn export_settlement(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
     Query(TableChoice { report: table }): Query<TableChoice>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let mut books = settlement::open_books(
-        &organizer.page_context.context(),
-        organizer.grant.organization,
-        &venue.venue_id,
-    )?;
+    let mut books =
+        settlement::open_books(&organizer.context(), organizer.grant.organization, &venue.venue_id)?;
     settlement::select_period(&mut books, &period.period, &days).await?;
     let compares = matches!(table, SettlementTable::Gateway | SettlementTable::Differences);
-    let mut settlement = Settlement::load(&organizer.page_context.app, books, compares).await;
+    let mut settlement = Settlement::load(&organizer.app, books, compares).await;
     if let Some((_venue, failure)) = settlement.unreachable.pop() {
         return Err(failure.into());
     }

@@ -51,12 +51,12 @@ struct AccountingBalancesPage {
 
 /// Shows an organization's balances.
 pub(in crate::organizer) async fn show_balances(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(day): Query<BalanceDay>,
 ) -> Result<Response, Problem> {
-    let OrganizerContext { page_context, localizer, grant, .. } = OrganizerContext::authorize(page_context)?;
+    let OrganizerContext { page_context, localizer, grant, .. } = organizer;
     let context = page_context.context();
     let report =
         BalanceReport::for_seller(&context, grant.organization, &venue.venue_id, &period.period, day).await?;
@@ -102,14 +102,13 @@ pub(in crate::organizer) async fn show_seller_balances(
 
 /// Exports the deferred revenue. Fails instead of omitting a venue.
 pub(in crate::organizer) async fn export_deferred_revenue(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(day): Query<BalanceDay>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (context, seller) = (organizer.page_context.context(), organizer.grant.organization);
+    let (context, seller) = (organizer.context(), organizer.grant.organization);
     let mut report =
         BalanceReport::for_seller(&context, seller, &venue.venue_id, &period.period, day).await?;
     if let Some((_venue, failure)) = report.unreachable.pop() {

@@ -18,7 +18,7 @@ use crate::organizer::orders::order_history::{OrderHistory, acting_accounts, des
 use crate::organizer::orders::settlement::{OpenBalance, open_balances};
 use crate::organizer::view_models::Breadcrumb;
 use crate::support::staff_names::load_account_names;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 /// Orders per page in each list.
 const PAGE_SIZE: usize = 50;
@@ -56,11 +56,10 @@ pub(in crate::organizer) struct BalancesQuery {
 
 /// Shows the open balances of a venue, or of one of its performances.
 pub(in crate::organizer) async fn show_balances(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     Query(query): Query<BalancesQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let localizer = &organizer.localizer;
     let (trail, lead) = if let Some(performance) = query.performance {
         // An event's organizer need not own the venue.
@@ -83,7 +82,7 @@ pub(in crate::organizer) async fn show_balances(
             name,
         )
     };
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let read = move || {
         let list = |list, after| list_balances(&context, id, list, after, PAGE_SIZE);
         Ok::<_, Problem>(match query.performance {
@@ -101,8 +100,8 @@ pub(in crate::organizer) async fn show_balances(
     let next_balances = last_open.map(|last| format!("{here}?after={last}{filter}"));
     let next_returns = last_returned.map(|last| format!("{here}?returns_after={last}#returns"));
     let returns = return_rows(&organizer, &returned).await;
-    organizer.page_context.render(&BalancesPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&BalancesPage {
+        frame: organizer.layout(NavItem::Organize),
         trail,
         lead,
         balances: balance_rows(&organizer, &open, query.performance)?,
@@ -126,7 +125,7 @@ fn balance_rows(
     let is_listed = |order: &&Order| performance.is_none_or(|performance| order.performance == performance);
     let mut rows = Vec::new();
     for payer in orders {
-        let purchase = organizer.page_context.app.selling.purchase_view(payer)?;
+        let purchase = organizer.app.selling.purchase_view(payer)?;
         let refunds = owed_refunds(purchase.orders());
         for balance in open_balances(organizer, &purchase) {
             let refund =

@@ -13,7 +13,7 @@ use marquee_state::organizations::{AccountingProgram, Permission, Resource};
 
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::view_models::Breadcrumb;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/daily_summary.html")]
@@ -34,13 +34,13 @@ struct DailySummaryPage {
 }
 
 pub(in crate::organizer) async fn show_summary(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
 ) -> Result<Response, Problem> {
-    let OrganizerContext { page_context, localizer, grant, .. } = OrganizerContext::authorize(page_context)?;
+    let OrganizerContext { page_context, localizer, grant, .. } = organizer;
     let context = page_context.context();
     let summary =
         DailySummary::load(&context, grant.organization, &venue.venue_id, &period.period, &days).await?;
@@ -75,14 +75,13 @@ pub(in crate::organizer) async fn show_summary(
 }
 
 pub(in crate::organizer) async fn export_summary(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
     Query(choice): Query<FileChoice>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (context, seller) = (organizer.page_context.context(), organizer.grant.organization);
+    let (context, seller) = (organizer.context(), organizer.grant.organization);
     let summary = DailySummary::load(&context, seller, &venue.venue_id, &period.period, &days).await?;
     let file = summary.into_file(&choice)?;
     Ok((file.headers(), file.content).into_response())

@@ -18,7 +18,7 @@ use crate::organizer::forms::form::FormValues;
 use crate::organizer::reports::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch};
 use crate::organizer::view_models::Breadcrumb;
 use crate::selling::documents::{DocumentLink, describe_missing};
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const PAGE_SIZE: usize = 50;
 const EXPORT_BATCH_SIZE: usize = 200;
@@ -99,36 +99,35 @@ impl DocumentsQuery {
 
 /// Lists the documents by number.
 pub(in crate::organizer) async fn list_documents(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     Query(query): Query<DocumentsQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (app, organization) = (&organizer.page_context.app, organizer.grant.organization);
+    let (app, organization) = (&organizer.app, organizer.grant.organization);
     let year = query.parse_year()?;
     let after = query.after.parse::<DocumentNumber>().ok();
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let (documents, last) =
         use_cases::venue_documents(&context, id, organization, year, after, PAGE_SIZE).await?;
     let waiting = use_cases::waiting_invoices(&context, id, organization).await?;
     let waiting_rows = waiting.iter().take(PAGE_SIZE).map(|invoice| WaitingRow {
         order_href: organizer.order_path(invoice.order),
         booking_number: BookingNumber::from(invoice.order).to_string(),
-        missing: describe_missing(organizer.page_context.texts(), invoice),
+        missing: describe_missing(organizer.texts(), invoice),
     });
     let may_issue = context.is_allowed(Permission::Refund, Resource::AnyVenueOf(organization));
     let here = format!("/organizer/venues/{id}/documents");
     let year = year.map_or_else(String::new, |year| year.to_string());
     let next = last.map(|last| format!("{here}?year={year}&after={last}"));
     let rows = documents.iter().map(|document| DocumentRow {
-        link: DocumentLink::new(organizer.page_context.texts(), document),
+        link: DocumentLink::new(organizer.texts(), document),
         order_href: organizer.order_path(document.order),
         booking_number: BookingNumber::from(document.order).to_string(),
         recipient: document.recipient.lines().next().unwrap_or_default().to_owned(),
     });
     let venue = app.replica.catalog_cache().read().venue(id).map(|venue| venue.facts.name.clone());
     let page = DocumentsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
         venue: venue.unwrap_or_default(),
         here,
@@ -139,31 +138,28 @@ pub(in crate::organizer) async fn list_documents(
         waiting_count: waiting.len(),
         issue_action: may_issue.then(|| format!("/organizer/venues/{id}/waiting-invoices")),
     };
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Issues the waiting invoices that are now complete.
 pub(in crate::organizer) async fn issue_waiting_invoices(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     _posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    use_cases::issue_waiting_invoices(&organizer.page_context.context(), id, organizer.grant.organization)
-        .await?;
+    use_cases::issue_waiting_invoices(&organizer.context(), id, organizer.grant.organization).await?;
     Ok(redirect_to(&format!("/organizer/venues/{id}/documents")))
 }
 
 /// Exports the documents as CSV or as a workbook.
 pub(in crate::organizer) async fn export_documents(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     uri: Uri,
     Query(query): Query<DocumentsQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (app, organization) = (&organizer.page_context.app, organizer.grant.organization);
-    use_cases::authorize_document_list(&organizer.page_context.context(), id, organization).await?;
+    let (app, organization) = (&organizer.app, organizer.grant.organization);
+    use_cases::authorize_document_list(&organizer.context(), id, organization).await?;
     let (year, selling) = (query.parse_year()?, app.selling.clone());
     let batches = stream::try_unfold(None, move |after: Option<DocumentNumber>| {
         let selling = selling.clone();

@@ -16,7 +16,6 @@ use serde::Deserialize;
 use super::accounting::money_row;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::reports::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch};
-use crate::web::visit::PageContext;
 
 const BATCH_SIZE: usize = 250;
 /// They have no names from the catalog, so that the export of a closed period never changes.
@@ -64,19 +63,15 @@ pub(in crate::organizer) struct FormatChoice {
 type Progress = Option<(Books, Option<JournalCursor>)>;
 
 pub(in crate::organizer) async fn export_journal(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Query(venue): Query<VenueChoice>,
     Query(period): Query<PeriodChoice>,
     Query(days): Query<ReportPeriod>,
     Query(FormatChoice { format }): Query<FormatChoice>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let mut books = settlement::open_books(
-        &organizer.page_context.context(),
-        organizer.grant.organization,
-        &venue.venue_id,
-    )?;
+    let mut books =
+        settlement::open_books(&organizer.context(), organizer.grant.organization, &venue.venue_id)?;
     settlement::select_period(&mut books, &period.period, &days).await?;
     let width: usize = match format {
         JournalFormat::Basic => 17,

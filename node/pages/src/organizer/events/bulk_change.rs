@@ -102,8 +102,7 @@ impl Change {
         organizer: &OrganizerContext,
         details: &PerformanceDetails,
     ) -> Result<Plan, NotChanged> {
-        let (localizer, app, performance) =
-            (&organizer.localizer, &organizer.page_context.app, &details.performance);
+        let (localizer, app, performance) = (&organizer.localizer, &organizer.app, &details.performance);
         check_upcoming(localizer, details)?;
         let (mut seats, mut revenue) = (String::new(), RevenueTotals::default());
         let lines = match self {
@@ -188,7 +187,7 @@ impl Change {
                 if current != reviewed.version || free_digest != digest_seats(&found.free) {
                     return Err(changed());
                 }
-                let context = organizer.page_context.context();
+                let context = organizer.context();
                 let kill = kill_seats(&context, key, performance, found.free, copy.reason.clone());
                 return kill.await.map_err(NotChanged::Failed);
             }
@@ -344,7 +343,7 @@ impl KillCopy {
         organizer: &OrganizerContext,
         performance: &Performance,
     ) -> Result<(&[SeatIndex], SeatKills), NotChanged> {
-        let (localizer, app) = (&organizer.localizer, &organizer.page_context.app);
+        let (localizer, app) = (&organizer.localizer, &organizer.app);
         let Some(Some(wanted)) = self.seats.get(&(performance.hall, performance.seat_map_version)) else {
             return Err(NotChanged::Skipped(localizer.t("bulk-skip-hall")));
         };

@@ -25,7 +25,7 @@ use crate::organizer::localizer::Localizer;
 use crate::organizer::prices::terms_editor::bulk::add_price_grid;
 use crate::organizer::view_models::{Badge, Breadcrumb};
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm};
+use crate::web::visit::{NavItem, PageLayout, PostedForm};
 
 /// Maximum number of performances in one edit. Their requests run concurrently, so that an unreachable venue
 /// delays the page by only one timeout.
@@ -102,11 +102,10 @@ impl Selection {
 
 /// Shows the form for the performances and the kind of change that were chosen on the event's page.
 pub(in crate::organizer) async fn show_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let mut fields = FormValues::from_query(&uri);
     let mut page = BulkEditPage::new(&organizer, &event, &fields);
@@ -127,16 +126,15 @@ pub(in crate::organizer) async fn show_form(
         add_price_grid(&organizer.localizer, &selection.editable, &mut fields);
     }
     page.add_form(&organizer, id, &selection, &FormState::from_fields(fields));
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Previews the change, applies it (button `confirm`), or returns to the form (button `edit`).
 pub(in crate::organizer) async fn submit_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let mut filled = FormState::from_submission(&posted);
     let mut page = BulkEditPage::new(&organizer, &event, &filled.fields);
@@ -145,7 +143,7 @@ pub(in crate::organizer) async fn submit_form(
     };
     if filled.fields.contains("edit") {
         page.add_form(&organizer, id, &selection, &filled);
-        return organizer.page_context.render(&page);
+        return organizer.render(&page);
     }
     let Some(change) = bulk_kinds::parse_change(&organizer, &selection.editable, &mut filled).await? else {
         page.add_form(&organizer, id, &selection, &filled);
@@ -157,7 +155,7 @@ pub(in crate::organizer) async fn submit_form(
         page.preview(&organizer, &selection, &change, &filled.fields).await;
     }
     page.rows.extend(selection.unavailable_rows(&organizer.localizer));
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Returns the performances that start after now and on or after `day`, up to one more than the maximum.
@@ -168,7 +166,7 @@ fn upcoming_ids(
     day: &str,
     venue: Option<VenueId>,
 ) -> Vec<PerformanceId> {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let from_ms =
         parse_day_start(&catalog, event, day).ok().flatten().unwrap_or(0).max(organizer.localizer.now_ms());
     let is_at_venue = |found: VenueId| venue.is_none_or(|venue| venue == found);
@@ -238,7 +236,7 @@ impl BulkEditPage {
         let (localizer, kind) = (&organizer.localizer, ChangeKind::from_fields(fields));
         let event_href = format!("/organizer/events/{}", event.id);
         Self {
-            frame: organizer.page_context.layout(NavItem::Organize),
+            frame: organizer.layout(NavItem::Organize),
             trail: vec![
                 Breadcrumb::dashboard(localizer),
                 Breadcrumb::new(event_href.clone(), event.facts.title.clone()),
@@ -260,7 +258,7 @@ impl BulkEditPage {
     fn reject_selection(mut self, organizer: &OrganizerContext) -> Result<Response, Problem> {
         self.warning =
             Some(organizer.localizer.with("bulk-select-some", "most", &PERFORMANCES_MAX.to_string()));
-        organizer.page_context.render_with_status(StatusCode::UNPROCESSABLE_ENTITY, &self)
+        organizer.render_with_status(StatusCode::UNPROCESSABLE_ENTITY, &self)
     }
 
     fn action(&self) -> String {

@@ -149,7 +149,7 @@ async fn parse_kills(
     selected: &[PerformanceDetails],
     filled: &mut FormState,
 ) -> Result<Option<KillCopy>, Problem> {
-    let (app, reason) = (&organizer.page_context.app, parse_reason(filled));
+    let (app, reason) = (&organizer.app, parse_reason(filled));
     let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
         filled.faulty.add("source", "must not be empty");
         return Ok(None);

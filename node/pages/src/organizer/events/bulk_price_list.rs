@@ -120,7 +120,7 @@ fn stored_terms(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
 ) -> Result<(TermsRequest, PartialTerms), NotChanged> {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let request = TermsRequest::for_performance(&catalog, &details.performance);
     let request = request.ok_or_else(|| NotChanged::Failed(Problem::not_found("performance")))?;
     Ok((request, catalog.current_terms(&details.performance)))

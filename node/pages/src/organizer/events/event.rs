@@ -23,7 +23,7 @@ use super::publishing::PublicationPanel;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::performances::add_ons::AddOnTable;
 use crate::organizer::view_models::{Breadcrumb, format_amounts};
-use crate::web::visit::{NavItem, PageContext, PageLayout, random_token};
+use crate::web::visit::{NavItem, PageLayout, random_token};
 
 /// Number of hall conflicts listed. The page states their total.
 const CONFLICTS_SHOWN_MAX: usize = 10;
@@ -96,7 +96,7 @@ pub(in crate::organizer) struct PerformanceListQuery {
 /// Finds upcoming performances that overlap another one in the same hall without being marked as sharing it.
 fn find_hall_conflicts(organizer: &OrganizerContext, event: EventId) -> Option<(String, Vec<String>)> {
     let localizer = &organizer.localizer;
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let mut conflicts = BTreeMap::new();
     for venue in catalog.event_venues(event) {
         let mut upcoming = catalog.run_schedule(event, venue, localizer.now_ms()..u64::MAX);
@@ -141,19 +141,18 @@ fn find_hall_conflicts(organizer: &OrganizerContext, event: EventId) -> Option<(
 
 /// Shows an event with its performances.
 pub(in crate::organizer) async fn show_event(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     Query(filter): Query<PerformanceListQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let localizer = organizer.localizer;
     let shown = StatusFilter::from_query_value(&filter.show);
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
     let most = if filter.whole { usize::MAX } else { ROWS_PER_PAGE };
     let ((performances, more), fault, dates_count, has_hall) = {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let (from_ms, fault) = match performance_table::parse_day_start(&catalog, id, &filter.from) {
             Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(localizer.now_ms())), None),
             Err(()) => {
@@ -163,7 +162,7 @@ pub(in crate::organizer) async fn show_event(
         let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         (
             performance_table::select_performances(
-                &organizer.page_context.app,
+                &organizer.app,
                 &catalog,
                 &organizer.grant,
                 &PerformanceSelector { event: id, shown, from_ms, after, now_ms: localizer.now_ms() },
@@ -181,17 +180,17 @@ pub(in crate::organizer) async fn show_event(
     let rows = if filter.whole {
         Vec::new()
     } else {
-        performance_table::build_rows(&organizer.page_context.app, &localizer, &performances).await?
+        performance_table::build_rows(&organizer.app, &localizer, &performances).await?
     };
     let reported = if shows_sales { vec![id] } else { Vec::new() };
-    let (mut revenues, gaps) = organizer.page_context.app.selling.event_revenues(reported).await;
+    let (mut revenues, gaps) = organizer.app.selling.event_revenues(reported).await;
     let (add_ons, gaps) = match shows_sales && gaps.is_empty() {
         true => AddOnTable::load(&organizer, RevenueScope::Event(id)).await?,
         false => (AddOnTable::default(), gaps),
     };
     let currency = performances.first().map(|performance| performance.sale.currency);
     let here = format!("/organizer/events/{id}");
-    let frame = organizer.page_context.layout(NavItem::Organize);
+    let frame = organizer.layout(NavItem::Organize);
     let address = |name: &str, value: &str| {
         let mut query = form_urlencoded::Serializer::new(String::new());
         query.append_pair("show", shown.query_value()).append_pair("from", &filter.from);
@@ -200,9 +199,8 @@ pub(in crate::organizer) async fn show_event(
     let page = EventPage {
         frame: frame.clone(),
         trail: vec![Breadcrumb::dashboard(&localizer)],
-        public_href: preview_path(&event).unwrap_or_else(|| {
-            event_path(&organizer.page_context.app.replica.catalog_cache().read(), &event)
-        }),
+        public_href: preview_path(&event)
+            .unwrap_or_else(|| event_path(&organizer.app.replica.catalog_cache().read(), &event)),
         analytics_href: format!("/organizer/analytics?event={id}"),
         title: event.facts.title.clone(),
         kind: localizer.event_kind_label(event.facts.kind),
@@ -239,6 +237,6 @@ pub(in crate::organizer) async fn show_event(
     };
     match page.is_whole {
         true => performance_table::stream_all_rows(&organizer.page_context, &page, frame, performances),
-        false => organizer.page_context.render(&page),
+        false => organizer.render(&page),
     }
 }

@@ -48,16 +48,15 @@ struct EventFormPage {
 }
 
 /// Shows the form for a new event.
-pub(in crate::organizer) async fn show_new_event(page_context: PageContext) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
+pub(in crate::organizer) async fn show_new_event(organizer: OrganizerContext) -> Result<Response, Problem> {
     let filled = FormState::from_fields(FormValues::from_pairs([("kind", default_kind(&organizer).word())]));
-    organizer.page_context.render(&build_new_page(&organizer, &filled))
+    organizer.render(&build_new_page(&organizer, &filled))
 }
 
 /// Returns the kind of the seller's newest event, or else the kind that suits its first venue.
 fn default_kind(organizer: &OrganizerContext) -> EventKind {
     let seller = organizer.grant.organization;
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     if let Some(newest) = catalog.events_in(EventScope::Organization(seller), None).next_back() {
         return newest.facts.kind;
     }
@@ -73,13 +72,12 @@ fn default_kind(organizer: &OrganizerContext) -> EventKind {
 
 /// Creates an event, or a draft if the form was posted to the drafts route.
 pub(in crate::organizer) async fn create_event(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
     let key = filled.fields.get_non_empty("key");
-    let as_draft = organizer.page_context.is_route(&routes::ORGANIZER_DRAFTS_POST);
+    let as_draft = organizer.is_route(&routes::ORGANIZER_DRAFTS_POST);
     let action = parse_event_form(&organizer.localizer, &mut filled)
         .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
     let note = parse_note(&mut filled);
@@ -101,25 +99,24 @@ fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> EventForm
         filled,
     );
     EventFormPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("org-event-new"),
         problem: filled.problem_view(),
         form: form.with_submit_label(localizer.t("org-event-make")).with_cancel_link("/organizer/events"),
-        is_draft: organizer.page_context.is_route(&routes::ORGANIZER_DRAFTS)
-            || organizer.page_context.is_route(&routes::ORGANIZER_DRAFTS_POST),
+        is_draft: organizer.is_route(&routes::ORGANIZER_DRAFTS)
+            || organizer.is_route(&routes::ORGANIZER_DRAFTS_POST),
         deletion: None,
     }
 }
 
 /// Shows the form for editing an event.
 pub(in crate::organizer) async fn show_edit_event(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
-    organizer.page_context.render(&build_edit_page(
+    organizer.render(&build_edit_page(
         &organizer,
         &event,
         &FormState::from_fields(event_to_fields(&organizer, &event)),
@@ -128,11 +125,10 @@ pub(in crate::organizer) async fn show_edit_event(
 
 /// Updates an event.
 pub(in crate::organizer) async fn update_event(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let mut filled = FormState::from_submission(&posted);
     let version = filled.version();
@@ -164,11 +160,10 @@ pub(in crate::organizer) async fn duplicate_event(
 
 /// Deletes an event and all its performances, provided they never had an order.
 pub(in crate::organizer) async fn delete_event(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let result = organizer.writer.delete_event(posted.idempotency_key(), id, None, true).await;
     let mut filled = FormState::from_fields(event_to_fields(&organizer, &event));
@@ -181,7 +176,7 @@ pub(in crate::organizer) async fn delete_event(
 fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormState) -> EventFormPage {
     let localizer = &organizer.localizer;
     let here = format!("/organizer/events/{}", event.id);
-    let dates = organizer.page_context.app.replica.catalog_cache().read().performance_count(event.id);
+    let dates = organizer.app.replica.catalog_cache().read().performance_count(event.id);
     let form = FormView::new(
         localizer,
         format!("{here}/edit"),
@@ -189,7 +184,7 @@ fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormSta
         filled,
     );
     EventFormPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(here.clone(), event.facts.title.clone()),
@@ -205,7 +200,7 @@ fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormSta
 fn event_to_fields(organizer: &OrganizerContext, event: &Event) -> FormValues {
     let groups = field_groups(&organizer.localizer, false);
     let mut fields = form_json::document_to_fields(&groups, &EventForm::from_event(event));
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     fields.push(NOTE_FIELD, catalog.visitor_note(event.id).unwrap_or_default().to_owned());
     fields.push("version", event.stamp.version.to_string());
     fields

@@ -16,7 +16,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::overview::dashboard::{UpcomingPerformanceRow, performance_row};
 use crate::organizer::overview::search::SearchQuery;
 use crate::organizer::view_models::format_amounts;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 25;
 
@@ -50,14 +50,13 @@ pub(in crate::organizer) struct EventOverview {
 }
 
 pub(in crate::organizer) async fn list_events(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(query): Query<SearchQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
     let (events, has_more) = find_events(&organizer, &query, skip, PAGE_SIZE);
-    let (localizer, selling) = (&organizer.localizer, &organizer.page_context.app.selling);
+    let (localizer, selling) = (&organizer.localizer, &organizer.app.selling);
     let ids: Vec<PerformanceId> = events.iter().filter_map(|own| Some(own.next.as_ref()?.id)).collect();
     let mut counts = selling.fetch_seat_counts(&ids).await?.into_iter();
     let reported = events.iter().filter(|own| own.shows_sales).map(|own| own.event.id).collect();
@@ -76,8 +75,8 @@ pub(in crate::organizer) async fn list_events(
         let upcoming = next.map(|next| performance_row(&organizer, next, counts.next().flatten()));
         rows.push(EventRow { overview, upcoming, sales });
     }
-    organizer.page_context.render(&EventsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&EventsPage {
+        frame: organizer.layout(NavItem::Organize),
         words: query.text(),
         is_unfiltered: skip == 0 && query.text().is_empty(),
         has_sales_columns: organizer.grant.has(Permission::ViewSales),
@@ -97,7 +96,7 @@ pub(in crate::organizer) fn find_events(
 ) -> (Vec<EventOverview>, bool) {
     let (localizer, grant, filter) = (&organizer.localizer, &organizer.grant, query.filter());
     let now_ms = localizer.now_ms();
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let candidates: Box<dyn Iterator<Item = &Arc<Event>>> = match filter.longest_word() {
         Some(word) if !grant.is_operator() => {
             Box::new(catalog.events_by_title_word(grant.organization, word))

@@ -12,7 +12,7 @@ use marquee_services::catalog::images::{MEGAPIXELS_ANY_FORMAT, MEGAPIXELS_MAX, U
 use marquee_state::catalog::validation::TEXT_CHARS_MAX;
 
 use crate::organizer::access::OrganizerContext;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/pictures.html")]
@@ -30,19 +30,17 @@ struct ImagesPage {
 }
 
 pub(in crate::organizer) async fn show_event_images(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     render_page(&organizer, format!("/events/{id}"), &event.facts.title, Some(event.facts.performers.clone()))
 }
 
 pub(in crate::organizer) async fn show_venue_images(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     render_page(&organizer, format!("/venues/{id}"), &organizer.load_venue(id)?.facts.name, None)
 }
 
@@ -52,8 +50,8 @@ fn render_page(
     name: &str,
     performers: Option<Vec<String>>,
 ) -> Result<Response, Problem> {
-    organizer.page_context.render(&ImagesPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&ImagesPage {
+        frame: organizer.layout(NavItem::Organize),
         path,
         name: name.to_owned(),
         performers,

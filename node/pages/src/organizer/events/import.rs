@@ -14,7 +14,7 @@ use serde::Deserialize;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::FieldOption;
 use crate::organizer::performances::hall_selection::SelectedHall;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 const DAY_MS: u64 = 86_400_000;
 /// The number of newest events that the form offers even without an upcoming performance.
@@ -42,12 +42,11 @@ struct ImportPage {
 }
 
 pub(in crate::organizer) async fn show_import(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(query): Query<EventQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut events: Vec<FieldOption> = {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let (scope, mut seen) = (organizer.grant.event_scope(), BTreeSet::new());
         let own = catalog
             .current_events(scope, organizer.localizer.now_ms())
@@ -61,8 +60,8 @@ pub(in crate::organizer) async fn show_import(
         let at = format_local_time(organizer.localizer.now_ms() + days * DAY_MS, &TimeZone::UTC);
         format!("{},19:30,USD,45.00%0A", at.split('T').next().unwrap_or_default())
     };
-    organizer.page_context.render(&ImportPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&ImportPage {
+        frame: organizer.layout(NavItem::Organize),
         events,
         chosen: query.event,
         halls: SelectedHall::dropdown_options(&organizer),

@@ -24,7 +24,7 @@ use crate::organizer::forms::form::{
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to, safe_redirect_path};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to, safe_redirect_path};
 
 #[derive(Template)]
 #[template(path = "organizer/programme.html")]
@@ -68,8 +68,7 @@ pub(in crate::organizer) struct PublicationPanel {
 
 impl PublicationPanel {
     pub(in crate::organizer) fn new(organizer: &OrganizerContext, event: &Event) -> Self {
-        let (page_context, catalog) =
-            (&organizer.page_context, organizer.page_context.app.replica.catalog_cache().read());
+        let (page_context, catalog) = (&organizer.page_context, organizer.app.replica.catalog_cache().read());
         Self {
             id: event.id,
             draft: preview_path(event).map(|path| {
@@ -89,23 +88,19 @@ impl PublicationPanel {
 
 /// Shows the publishing page, with the drafts named in the query selected.
 pub(in crate::organizer) async fn show_drafts(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    organizer
-        .page_context
-        .render(&build_page(&organizer, &FormState::from_fields(FormValues::from_query(&uri))))
+    organizer.render(&build_page(&organizer, &FormState::from_fields(FormValues::from_query(&uri))))
 }
 
 /// Performs the action named by the `act` button, on this page or an event's page.
 pub(in crate::organizer) async fn submit_publishing_action(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
-    let (context, key) = (organizer.page_context.context(), posted.idempotency_key());
+    let (context, key) = (organizer.context(), posted.idempotency_key());
     let result = match parse_action(&filled.fields) {
         Ok(action) => change_publication(&context, key, organizer.grant.organization, action).await,
         Err((field, detail)) => Err(Problem::invalid(&format!("/{field}"), &detail)),
@@ -144,8 +139,8 @@ fn parse_action(fields: &FormValues) -> Result<PublicationAction, (&'static str,
 }
 
 fn build_page(organizer: &OrganizerContext, filled: &FormState) -> PublishingPage {
-    let (localizer, frame) = (&organizer.localizer, organizer.page_context.layout(NavItem::Organize));
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let (localizer, frame) = (&organizer.localizer, organizer.layout(NavItem::Organize));
+    let catalog = organizer.app.replica.catalog_cache().read();
     let (chosen, is_all_chosen) = (selected_events(&filled.fields), filled.fields.contains("all"));
     let mut drafts: Vec<_> =
         catalog.drafts().filter(|draft| organizer.can_access(draft.stamp.owner)).collect();

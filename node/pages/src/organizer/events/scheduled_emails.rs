@@ -20,7 +20,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{FieldErrors, FormValues};
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/timed.html")]
@@ -82,14 +82,13 @@ pub(in crate::organizer) struct ScheduledEmailsQuery {
 
 /// Lists the scheduled messages and shows the form.
 pub(in crate::organizer) async fn list_scheduled_emails(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     Query(query): Query<ScheduledEmailsQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    organizer_messages::require_email_enabled(&organizer.page_context.app)?;
+    organizer_messages::require_email_enabled(&organizer.app)?;
     let event = organizer.load_event(id)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let fields = if query.change.is_empty() {
         // If the account no longer exists, the organizer has to enter a reply-to e-mail address.
         let reply_to = organizer_messages::default_reply_to(&context, id).map(|email| email.to_string());
@@ -104,7 +103,7 @@ pub(in crate::organizer) async fn list_scheduled_emails(
         message_to_fields(&organizer_messages::find_message(&context, id, &query.change)?)
     };
     let page = build_page(&organizer, &event, &fields).await?;
-    organizer.page_context.render(&ScheduledEmailsPage { is_saved: query.saved.is_some(), ..page })
+    organizer.render(&ScheduledEmailsPage { is_saved: query.saved.is_some(), ..page })
 }
 
 /// Converts a message to field values.
@@ -129,11 +128,10 @@ fn message_to_fields(message: &ScheduledMessage) -> FormValues {
 
 /// Saves or deletes a message.
 pub(in crate::organizer) async fn submit_scheduled_email(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let secret = posted.derive_token().0;
     match save_or_delete(&organizer, id, &posted.form, secret).await {
@@ -143,7 +141,7 @@ pub(in crate::organizer) async fn submit_scheduled_email(
             let view = Some(ProblemView::new(&problem));
             let page =
                 ScheduledEmailsPage { problem: view, ..build_page(&organizer, &event, &posted.form).await? };
-            organizer.page_context.render_with_status(problem.status(), &page)
+            organizer.render_with_status(problem.status(), &page)
         }
     }
 }
@@ -154,7 +152,7 @@ async fn save_or_delete(
     fields: &FormValues,
     secret: u128,
 ) -> Result<(), Problem> {
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let id = match fields.get_non_empty("id") {
         Some(id) if fields.get("step") == "delete" => {
             return organizer_messages::delete_message(&context, event, &id).await;
@@ -182,8 +180,8 @@ async fn build_page(
     event: &Event,
     fields: &FormValues,
 ) -> Result<ScheduledEmailsPage, Problem> {
-    let (app, localizer) = (&organizer.page_context.app, &organizer.localizer);
-    let messages = organizer_messages::list_messages(&organizer.page_context.context(), event.id)?;
+    let (app, localizer) = (&organizer.app, &organizer.localizer);
+    let messages = organizer_messages::list_messages(&organizer.context(), event.id)?;
     let written = build_rows(organizer, event, &messages).await;
     let catalog = app.replica.catalog_cache().read();
     let chosen = fields.get_all("category");
@@ -200,7 +198,7 @@ async fn build_page(
     });
     let here = format!("/organizer/events/{}", event.id);
     Ok(ScheduledEmailsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(here.clone(), event.facts.title.clone()),
@@ -232,7 +230,7 @@ async fn build_rows(
     event: &Event,
     messages: &[ScheduledMessage],
 ) -> Vec<ScheduledEmailRow> {
-    let (app, localizer) = (&organizer.page_context.app, &organizer.localizer);
+    let (app, localizer) = (&organizer.app, &organizer.localizer);
     let (mut shown, mut by_date) = (Vec::new(), BTreeMap::<PerformanceId, Vec<usize>>::new());
     {
         let catalog = app.replica.catalog_cache().read();

@@ -28,7 +28,7 @@ use crate::organizer::prices::terms_editor::performance_input::{self, EnteredTer
 use crate::organizer::venues::venue_pages;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// The value of `place` for a new venue.
 const NEW_VENUE: &str = "new";
@@ -60,31 +60,29 @@ struct StandingForm {
 }
 
 /// Shows the form, with a notice if the organization may not publish.
-pub(in crate::organizer) async fn show_form(page_context: PageContext) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
+pub(in crate::organizer) async fn show_form(organizer: OrganizerContext) -> Result<Response, Problem> {
     let (known, mut state) =
         (known_places(&organizer), FormState::from_fields(performance_input::blank_fields()));
     state.fields.push("kind", "concert");
     state.fields.push("place", known.first().map_or_else(|| NEW_VENUE.to_owned(), KnownPlace::id));
     let form = StandingForm::read(&organizer, known, &mut state)?;
-    organizer.page_context.render(&form.build_page(&organizer, &state.without_errors()))
+    organizer.render(&form.build_page(&organizer, &state.without_errors()))
 }
 
 /// Validates the whole form, then creates and publishes the event.
 pub(in crate::organizer) async fn submit_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut state = FormState::from_submission(&posted);
     let form = StandingForm::read(&organizer, known_places(&organizer), &mut state)?;
     if performance_input::is_refresh(&state.fields) {
-        return organizer.page_context.render(&form.build_page(&organizer, &state.without_errors()));
+        return organizer.render(&form.build_page(&organizer, &state.without_errors()));
     }
     if let Some(event) = form.to_event(&organizer, &mut state) {
         let result = publish_standing_event(&organizer.writer, posted.idempotency_key(), event).await;
         if let Some(id) = state.record_result(result, performance_input::field_for_pointer)? {
-            move_first_terms_to_event(&organizer.page_context.context(), id, None).await;
+            move_first_terms_to_event(&organizer.context(), id, None).await;
             return Ok(redirect_to(&format!("/organizer/events/{id}?made=1")));
         }
     }
@@ -252,7 +250,7 @@ impl StandingForm {
         groups.extend(terms.collapsed_groups(localizer));
         let form = terms.form_view(localizer, "/organizer/events/new-standing".to_owned(), groups, state);
         StandingEventPage {
-            frame: organizer.page_context.layout(NavItem::Organize),
+            frame: organizer.layout(NavItem::Organize),
             trail: vec![Breadcrumb::dashboard(localizer)],
             heading: localizer.t("staff-new-standing"),
             problem: state.problem_view(),

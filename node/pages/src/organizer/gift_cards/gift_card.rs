@@ -30,7 +30,7 @@ use crate::organizer::view_models::Breadcrumb;
 use crate::selling::gift_card_balance::CardView;
 use crate::support::staff_names::load_account_names;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const CHANGES: [(&str, CardChange); 7] = [
     ("block", CardChange::Block),
@@ -72,7 +72,7 @@ struct HistoryRow {
 /// Returns the venues that the caller owns or sells at as a guest, sorted by name. Those with cards on sale come first.
 pub(in crate::organizer) fn selling_venues(organizer: &OrganizerContext) -> Vec<(String, VenueId)> {
     let grant = &organizer.grant;
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let mut venues: Vec<_> = grant
         .venues(&catalog)
         .chain(catalog.seller_venues(grant.organization))
@@ -87,21 +87,20 @@ pub(in crate::organizer) fn selling_venues(organizer: &OrganizerContext) -> Vec<
 }
 
 pub(in crate::organizer) async fn show_card(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<CardId>,
 ) -> Result<Response, Problem> {
-    render_card(&OrganizerContext::authorize(page_context)?, id, None).await
+    render_card(&organizer, id, None).await
 }
 
 pub(in crate::organizer) async fn submit_change(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<CardId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let chosen = CHANGES.into_iter().find(|(name, _change)| *name == posted.form.get("change"));
     let (_name, change) = chosen.ok_or_else(|| Problem::invalid("/change", "must not be empty"))?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let (state, _history) = load_card(&context, id).await?;
     let changed = match parse_change(&posted.form, change, &state.card) {
         Ok(values) => {
@@ -160,10 +159,10 @@ async fn render_card(
     if let Some(card) = with_new_code {
         page.new_code = card.code().map(|code| code.reveal());
         // Staff need the code even if its PDF fails.
-        let pdf = render_issued_card(&organizer.page_context.app, card, organizer.localizer.texts()).await;
+        let pdf = render_issued_card(&organizer.app, card, organizer.localizer.texts()).await;
         page.new_pdf = pdf.ok().map(|bytes| data_encoding::BASE64.encode(&bytes));
     }
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 async fn card_page(
@@ -172,7 +171,7 @@ async fn card_page(
     filled: &FormState,
 ) -> Result<CardPage, Problem> {
     let localizer = &organizer.localizer;
-    let (state, history) = load_card(&organizer.page_context.context(), id).await?;
+    let (state, history) = load_card(&organizer.context(), id).await?;
     let accounts: Vec<AccountId> = history.iter().filter_map(acting_account).collect();
     let names = load_account_names(&organizer.page_context, accounts.into_iter()).await;
     let zone = time_zone(organizer, id.partition());
@@ -248,7 +247,7 @@ fn hints(organizer: &OrganizerContext, state: &CardState) -> (String, String) {
     if state.status == CardStatus::Expired {
         correction.push(localizer.t("cards-correct-expired"));
     }
-    if card.origin == CardOrigin::Imported && organizer.page_context.app.is_test_mode() {
+    if card.origin == CardOrigin::Imported && organizer.app.is_test_mode() {
         correction.push(localizer.t("cards-correct-test-mode"));
         payout.push(localizer.t("cards-payout-test-mode"));
     }
@@ -266,7 +265,7 @@ fn is_offered(organizer: &OrganizerContext, state: &CardState, change: CardChang
         CardChange::Replace | CardChange::WriteOff => true,
         _unknown => false,
     };
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let is_allowed = |seller| {
         context.account().is_ok_and(|claims| {
             require_capability(context.replica(), claims, change.capability(), seller).is_ok()
@@ -276,22 +275,20 @@ fn is_offered(organizer: &OrganizerContext, state: &CardState, change: CardChang
 }
 
 pub(in crate::organizer) async fn show_issue_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let filled =
         FormState::from_fields(FormValues::from_pairs([("currency", usual_currency(&organizer, id))]));
-    organizer.page_context.render(&issue_page(&organizer, id, &filled)?)
+    organizer.render(&issue_page(&organizer, id, &filled)?)
 }
 
 pub(in crate::organizer) async fn issue_card(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let cards = VenueCards::new(&context, organizer.grant.organization, id)?;
     let issued = match parse_terms(&posted.form, &time_zone(&organizer, id.partition())) {
         Ok(terms) => cards.issue(&context, posted.idempotency_key(), terms, &posted.form.get("reason")).await,
@@ -346,16 +343,15 @@ fn issue_page(organizer: &OrganizerContext, venue: VenueId, filled: &FormState) 
 }
 
 pub(in crate::organizer) async fn show_import(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let api = format!("/v1/venues/{id}/gift-card-imports");
     let mut page =
         SheetImportPage::new(&organizer, "card-import", api, card_file::FIELD_NAMES, order_file::ROWS_MAX);
     page.subject = Some(venue_name(&organizer, id)?);
     page.currency = Some(usual_currency(&organizer, id));
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 pub(in crate::organizer) fn empty_page(
@@ -364,7 +360,7 @@ pub(in crate::organizer) fn empty_page(
     filled: &FormState,
 ) -> CardPage {
     CardPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: Vec::new(),
         heading,
         problem: filled.problem_view(),
@@ -387,13 +383,13 @@ pub(in crate::organizer) fn venue_name(organizer: &OrganizerContext, id: VenueId
 }
 
 pub(in crate::organizer) fn time_zone(organizer: &OrganizerContext, venue: u32) -> TimeZone {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     catalog.venue_by_number(venue).map_or(TimeZone::UTC, |venue| catalog.time_zone(venue.id))
 }
 
 /// Returns the currency of the venue's next performance, or else that of its country.
 fn usual_currency(organizer: &OrganizerContext, venue: VenueId) -> String {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let next =
         catalog.upcoming_at_venue(venue, organizer.localizer.now_ms()).next().map(|next| next.sale.currency);
     let currency = next.or_else(|| country_currency(&catalog.venue(venue)?.facts.country));

@@ -77,12 +77,11 @@ pub(in crate::organizer) async fn search_cards(
 }
 
 pub(in crate::organizer) async fn export_cards(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let export = Export {
         cards: VenueCards::new(&context, organizer.grant.organization, id)?,
         filter: parse_filter(&FormValues::from_query(&uri))?,
@@ -94,20 +93,18 @@ pub(in crate::organizer) async fn export_cards(
 }
 
 pub(in crate::organizer) async fn show_write_off(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    organizer.page_context.render(&write_off_page(&organizer, id, &FormState::default()).await?)
+    organizer.render(&write_off_page(&organizer, id, &FormState::default()).await?)
 }
 
 pub(in crate::organizer) async fn submit_write_off(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let cards = VenueCards::new(&context, organizer.grant.organization, id)?;
     let result = cards.write_off_expired(&context, &posted.form.get("reason")).await;
     let mut filled = FormState::from_submission(&posted);
@@ -119,11 +116,10 @@ pub(in crate::organizer) async fn submit_write_off(
 }
 
 async fn render_list(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     fields: &FormValues,
     search: String,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let texts = organizer.localizer.texts();
     let mut venues = selling_venues(&organizer);
     venues.sort_by_cached_key(|(_name, id)| id.to_string() != fields.get("venue"));
@@ -135,7 +131,7 @@ async fn render_list(
         names.iter().map(option).collect()
     };
     let mut page = CardListPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         venues: venues.iter().map(|(name, id)| FieldOption::new(id.to_string(), name)).collect(),
         statuses: options("status", STATUSES, &|name| texts.word("cards-status", name)),
         kinds: options("kind", KINDS, &|name| texts.word("cards-origin", name)),
@@ -146,7 +142,7 @@ async fn render_list(
         next: None,
     };
     if let Some((_name, venue)) = venues.first() {
-        let context = organizer.page_context.context();
+        let context = organizer.context();
         let cards = VenueCards::new(&context, organizer.grant.organization, *venue)?;
         let before = fields.get("before").parse::<CardId>().ok();
         let (found, next) = cards.find_with(&context, &page.search, &page.chosen, before, PAGE_SIZE).await?;
@@ -162,7 +158,7 @@ async fn render_list(
         page.next = next;
         page.can_sell = organizer.is_allowed(Permission::EditCatalog, Resource::Venue(*venue));
     }
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 fn parse_filter(fields: &FormValues) -> Result<CardFilter, Problem> {
@@ -215,7 +211,7 @@ async fn write_off_page(
     filled: &FormState,
 ) -> Result<CardPage, Problem> {
     let localizer = &organizer.localizer;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let expired = VenueCards::new(&context, organizer.grant.organization, venue)?.expired(&context).await?;
     let mut page = empty_page(organizer, localizer.t("cards-write-off-expired"), filled);
     if expired.is_empty() {

@@ -14,18 +14,17 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::orders::order_filters::select_orders;
 use crate::organizer::overview::search::{SearchPage, SearchQuery};
 use crate::web::formatting::url_encode;
-use crate::web::visit::{PageContext, PostedForm, ok_within_timeout, redirect_to};
+use crate::web::visit::{PostedForm, ok_within_timeout, redirect_to};
 
 /// A code is printed in groups of this length. The card search reads a single group as the end of a code.
 const GROUP_CHARS: usize = 4;
 
 /// Opens the card that has the posted code, or else redirects to the results.
 pub(in crate::organizer) async fn submit_search(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(mut params): Query<OrderListParams>,
     posted: PostedForm<SearchQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let text = posted.form.text();
     // Staff need no PIN.
     let entered = text.split(':').next().unwrap_or_default();
@@ -42,7 +41,7 @@ pub(in crate::organizer) async fn submit_search(
             // An imported barcode can look like a code. Any other text may be a mistyped code, which is still secret.
             if is_secret && orders.page(None, 1).await.orders.is_empty() {
                 found?;
-                return organizer.page_context.render(&SearchPage::new(&organizer, text));
+                return organizer.render(&SearchPage::new(&organizer, text));
             }
         }
     }
@@ -75,7 +74,7 @@ async fn find_card(
     text: &str,
     code: &CardCode,
 ) -> Result<Option<CardState>, Problem> {
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let mut venues = Vec::new();
     for (_name, venue) in selling_venues(organizer) {
         venues.push(VenueCards::new(&context, organizer.grant.organization, venue)?);

@@ -40,13 +40,12 @@ struct CardProductsPage {
 
 /// Lists the products. With `?product=`, or if there are none, shows the form instead.
 pub(in crate::organizer) async fn show_products(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
-    let products = list_products(&organizer.page_context.context(), id)?;
+    let products = list_products(&organizer.context(), id)?;
     let chosen = FormValues::from_query(&uri).get("product");
     let values = match products.iter().find(|(id, _product)| id.to_string() == chosen) {
         Some((id, product)) => stored_values(*id, product),
@@ -54,15 +53,14 @@ pub(in crate::organizer) async fn show_products(
     };
     let mut page = build_page(&organizer, &venue, &FormState::from_fields(values))?;
     page.shows_form = products.is_empty() || !chosen.is_empty();
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 pub(in crate::organizer) async fn submit_product(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
     let mut form = FormState::from_submission(&posted);
     let field_of = |pointer: &str| pointer.rsplit('/').next().unwrap_or_default().to_owned();
@@ -70,7 +68,7 @@ pub(in crate::organizer) async fn submit_product(
     if let Some(currency) = form.record_result(currency, field_of)?
         && let Some(product) = parse_product(&posted.form, currency, &mut form.faulty)
     {
-        let context = organizer.page_context.context();
+        let context = organizer.context();
         let edited = posted.form.get("product").parse().ok();
         let saved = save_product(&context, posted.idempotency_key(), id, edited, product).await;
         if form.record_result(saved, field_of)?.is_some() {
@@ -122,7 +120,7 @@ fn parse_product(values: &FormValues, currency: Currency, errors: &mut FieldErro
 
 /// A venue's first product is usually its gift card, and any further one a pass.
 fn default_values(organizer: &OrganizerContext, venue: &Venue, is_pass: bool) -> FormValues {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let latest = catalog.venue_schedule(venue.id, 0..u64::MAX).next_back().map(|latest| latest.sale.currency);
     let currency = latest.or_else(|| country_currency(&venue.facts.country));
     let mut values = FormValues::from_pairs([
@@ -178,11 +176,11 @@ fn build_page(
     form: &FormState,
 ) -> Result<CardProductsPage, Problem> {
     let localizer = &organizer.localizer;
-    let products = list_products(&organizer.page_context.context(), venue.id)?;
+    let products = list_products(&organizer.context(), venue.id)?;
     let edited = form.fields.get("product").parse::<PerformanceId>().ok();
     let fixed_kind = edited.map(|_id| form.fields.get("kind"));
     Ok(CardProductsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/venues/{}", venue.id), venue.facts.name.clone()),

@@ -18,7 +18,7 @@ use crate::organizer::forms::form::{Field, FieldGroup, FieldOption, FormValues, 
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, redirect_to};
 
 const FIELD_PREFIX: &str = "answer.";
 
@@ -33,25 +33,23 @@ struct AnswersPage {
 }
 
 pub(in crate::organizer) async fn show_answers_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     let values = stored.order.answers().iter().map(|given| (field_name(&given.key), given.answer.clone()));
     let state = FormState::from_fields(FormValues::from_pairs(values));
-    organizer.page_context.render(&build_page(&organizer, &stored.order, &details, &state))
+    organizer.render(&build_page(&organizer, &stored.order, &details, &state))
 }
 
 pub(in crate::organizer) async fn submit_answers(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     let mut state = FormState::from_submission(&posted);
-    let (context, reason) = (organizer.page_context.context(), state.fields.get("reason"));
+    let (context, reason) = (organizer.context(), state.fields.get("reason"));
     let result = match validate_answers(changed_answers(&stored.order, &state.fields)) {
         Ok(answers) => {
             use_cases::correct_answers(&context, posted.idempotency_key(), id, answers, &reason).await

@@ -25,7 +25,7 @@ use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::selling::packages::added_date_bookings;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/buyer.html")]
@@ -63,10 +63,9 @@ struct BuyerChangeReview {
 
 /// Shows the form for changing the buyer.
 pub(in crate::organizer) async fn show_buyer_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     if stored.order.status != OrderStatus::Booked
         && let Some(current) = booked_orders_of_buyer(&organizer, &stored.order)?.first()
@@ -76,32 +75,24 @@ pub(in crate::organizer) async fn show_buyer_form(
     let buyer = &stored.order.buyer;
     let filled =
         FormState::from_fields(FormValues::from_pairs([("name", &buyer.name), ("email", &buyer.email)]));
-    organizer.page_context.render(&build_page(&organizer, &stored, &details, &filled, None))
+    organizer.render(&build_page(&organizer, &stored, &details, &filled, None))
 }
 
 /// Shows the review step, or applies the change once it is confirmed.
 pub(in crate::organizer) async fn submit_buyer_change(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
-    if organizer
-        .page_context
-        .app
-        .selling
-        .recorded_outcome(id.partition(), posted.idempotency_key())
-        .await?
-        .is_some()
-    {
+    if organizer.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
         return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut filled = FormState::from_submission(&posted);
     let mut edit = BuyerEdit::default();
     (edit.name, edit.email) = (Some(filled.fields.get("name")), Some(filled.fields.get("email")));
     (edit.leaves_account, edit.reason) = (filled.fields.contains("leaves"), filled.fields.get("reason"));
-    let read = edit.validate(&organizer.page_context.app, &stored.order);
+    let read = edit.validate(&organizer.app, &stored.order);
     let Some((buyer, _reason)) = filled.record_result(read, first_pointer_segment)? else {
         return organizer
             .show_rejected_form(&filled, &build_page(&organizer, &stored, &details, &filled, None));
@@ -112,9 +103,9 @@ pub(in crate::organizer) async fn submit_buyer_change(
         let review = build_review(&organizer, &stored.order, &buyer)?;
         let page = build_page(&organizer, &stored, &details, &filled, Some(review));
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
-        return organizer.page_context.render_with_status(status, &page);
+        return organizer.render_with_status(status, &page);
     }
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let key = posted.idempotency_key();
     let secret = posted.derive_token();
     // The oldest order goes last: its e-mail then has all dates, and its key marks the whole form as done.
@@ -143,7 +134,7 @@ pub(in crate::organizer) async fn submit_buyer_change(
 
 /// Returns the booked orders of the purchase that have the same buyer as `order`, oldest first.
 fn booked_orders_of_buyer(organizer: &OrganizerContext, order: &Order) -> Result<Vec<Order>, Problem> {
-    let mut orders = organizer.page_context.app.selling.purchase_view(order)?.orders().to_vec();
+    let mut orders = organizer.app.selling.purchase_view(order)?.orders().to_vec();
     orders.retain(|other| {
         other.status == OrderStatus::Booked
             && other.buyer.account == order.buyer.account
@@ -180,7 +171,7 @@ fn build_page(
     let names = ["name", "email", "reason"];
     let faults =
         names.into_iter().filter_map(|name| Some((name, filled.faulty.message_for(name, localizer)?)));
-    let level = office_level(&organizer.page_context.app.replica, order.performance.office());
+    let level = office_level(&organizer.app.replica, order.performance.office());
     let is_transferable = |index| order.permits(Action::Transfer, Party::Buyer, index, false).is_ok();
     let has_transfers = level >= levels::WHOLE_PURCHASES && (0..order.tickets.len()).any(is_transferable);
     ChangeBuyerPage {
@@ -206,7 +197,7 @@ fn build_review(
     order: &Order,
     buyer: &Buyer,
 ) -> Result<BuyerChangeReview, Problem> {
-    let app = &organizer.page_context.app;
+    let app = &organizer.app;
     let localizer = &organizer.localizer;
     let orders = app.selling.purchase_view(order)?.orders().to_vec();
     let purchase = PurchaseDetails::new(app, localizer.texts(), orders)?;
@@ -257,7 +248,7 @@ fn describe_cards(
     order: &Order,
     buyer: &Buyer,
 ) -> Result<Vec<String>, Problem> {
-    let replica = &organizer.page_context.app.replica;
+    let replica = &organizer.app.replica;
     let localizer = &organizer.localizer;
     let level = office_level(replica, order.performance.office());
     let mut lines = Vec::new();

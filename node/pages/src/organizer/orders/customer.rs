@@ -96,23 +96,21 @@ impl FromRequestParts<App> for CustomerPath {
 }
 
 pub(in crate::organizer) async fn show_customer(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     path: CustomerPath,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let page = build_page(&organizer, path, &page, None).await?;
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 pub(in crate::organizer) async fn submit_contact(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     path: CustomerPath,
     page: Pagination,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let [phone, address, note] =
         FIELD_NAMES.map(|name| posted.form.contains(name).then(|| posted.form.get(name)));
     let result = match contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref()) {

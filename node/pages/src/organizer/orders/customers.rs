@@ -20,7 +20,7 @@ use crate::organizer::localizer::Localizer;
 use crate::organizer::overview::search::SearchHit;
 use crate::organizer::reports::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::organizer::view_models::{Badge, Breadcrumb};
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 50;
 const COLUMNS: &[&str] = &[
@@ -84,18 +84,17 @@ impl CustomerQuery {
     }
 
     fn scan(&self, organizer: &OrganizerContext) -> CustomerScan {
-        let selling = &organizer.page_context.app.selling;
+        let selling = &organizer.app.selling;
         selling.scan_customers(&organizer.grant, &truncate_search(&self.q), self.consent_filter())
     }
 }
 
 /// Lists the organization's customers.
 pub(in crate::organizer) async fn list_customers(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(query): Query<CustomerQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let after = page.decode_cursor()?;
     let list = query.scan(&organizer).page(after, PAGE_SIZE).await;
     let lead = match (after, list.next) {
@@ -106,7 +105,7 @@ pub(in crate::organizer) async fn list_customers(
     };
     let mut encoded = form_urlencoded::Serializer::new(String::new());
     let page = CustomersPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
         heading: organizer.localizer.t("customers-title"),
         consent: query.consent_filter(),
@@ -117,16 +116,15 @@ pub(in crate::organizer) async fn list_customers(
         next: list.next.and_then(encode_cursor),
         gaps: list.gaps,
     };
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Exports the list. It fails if sales are missing, because they may include a withdrawal of consent.
 pub(in crate::organizer) async fn export_customers(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Query(query): Query<CustomerQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let localizer = organizer.localizer;
     let batches =
         stream::try_unfold(query.scan(&organizer), move |scan| export_batch(localizer, scan)).boxed();
@@ -179,7 +177,7 @@ pub(in crate::organizer) fn search_hit(organizer: &OrganizerContext, customer: &
 
 /// Returns the time zone of the venue at which a customer bought last.
 pub(in crate::organizer) fn last_zone(organizer: &OrganizerContext, customer: &Customer) -> TimeZone {
-    let selling = &organizer.page_context.app.selling;
+    let selling = &organizer.app.selling;
     let details = customer.last_performance.and_then(|id| selling.performance_details_or_draft(id));
     details.map_or(TimeZone::UTC, |details| details.zone)
 }

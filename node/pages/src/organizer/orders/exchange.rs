@@ -16,7 +16,7 @@ use serde::Deserialize;
 use crate::organizer::access::OrganizerContext;
 use crate::selling::exchange::{ExchangeChoices, ExchangeFlow, FormPairs, find_field};
 use crate::selling::exchange_review::ExchangeReview;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/exchange.html")]
@@ -41,19 +41,13 @@ pub(in crate::organizer) struct ReviewQuery {
 
 /// Shows the exchange form, the seat page, or the review of a hold.
 pub(in crate::organizer) async fn show_exchange(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     uri: Uri,
     Query(query): Query<ReviewQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
-    use_cases::authorize_order(
-        &organizer.page_context.context(),
-        id,
-        ActingAs::Seller,
-        EXCHANGE_PERMISSIONS,
-    )?;
+    use_cases::authorize_order(&organizer.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
     let Some(named) = query.hold else {
         return flow(&organizer, &stored.order).show(&ExchangeChoices::parse(&uri, &[]), None);
     };
@@ -61,8 +55,8 @@ pub(in crate::organizer) async fn show_exchange(
         return Ok(redirect_to(&organizer.order_path(id)));
     };
     let path = format!("/checkout/{hold_id}?key={}", guest_tokens::encode(hold.secret));
-    let level = office_level(&organizer.page_context.app.replica, hold.performance.office());
-    let target = organizer.page_context.app.selling.performance_or_draft(hold.performance);
+    let level = office_level(&organizer.app.replica, hold.performance.office());
+    let target = organizer.app.selling.performance_or_draft(hold.performance);
     let gains_time = target.is_some_and(|target| {
         hold.link_extension_ms(target.schedule.starts_at_ms, level) > target.sale.pace.extension_ms
     });
@@ -72,37 +66,31 @@ pub(in crate::organizer) async fn show_exchange(
         hold: hold_id,
         review: ExchangeReview::new(&organizer.page_context, &hold, true)?
             .ok_or_else(Problem::hold_expired)?,
-        payment_link: (hold.amount_due() > 0).then(|| organizer.page_context.absolute_url(&path)),
-        has_gateway: organizer.page_context.app.replica.context().has_gateway(),
+        payment_link: (hold.amount_due() > 0).then(|| organizer.absolute_url(&path)),
+        has_gateway: organizer.app.replica.context().has_gateway(),
         can_extend: !hold.extended && gains_time,
         until: organizer.localizer.format_time(hold.expires_at_ms, &details.zone),
         request: random_token(),
     };
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Holds new seats. If the form names a hold, completes the exchange, or extends or releases the hold.
 pub(in crate::organizer) async fn submit_exchange(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     storefront: StorefrontUrl,
     uri: Uri,
     headers: HeaderMap,
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, _details) = organizer.load_order(id)?;
-    use_cases::authorize_order(
-        &organizer.page_context.context(),
-        id,
-        ActingAs::Seller,
-        EXCHANGE_PERMISSIONS,
-    )?;
+    use_cases::authorize_order(&organizer.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
     let Some(named) = find_field(&posted.form, "hold") else {
         let steps = flow(&organizer, &stored.order);
         return Box::pin(steps.submit(&uri, &headers, &posted)).await;
     };
-    let (selling, back) = (&organizer.page_context.app.selling, organizer.order_path(id));
+    let (selling, back) = (&organizer.app.selling, organizer.order_path(id));
     let key = posted.content_idempotency_key();
     let Some((hold_id, hold)) = find_open_hold(&organizer, id, named)? else {
         return Ok(redirect_to(&match selling.recorded_outcome(id.partition(), key).await? {
@@ -112,18 +100,16 @@ pub(in crate::organizer) async fn submit_exchange(
         }));
     };
     if find_field(&posted.form, "release").is_some() {
-        use_cases::release_hold(&organizer.page_context.context(), key, hold_id, Some(hold.secret)).await?;
+        use_cases::release_hold(&organizer.context(), key, hold_id, Some(hold.secret)).await?;
         return Ok(redirect_to(&format!("{back}/exchange")));
     }
     if find_field(&posted.form, "extend").is_some() {
-        use_cases::extend_hold(&organizer.page_context.context(), key, hold_id, Some(hold.secret)).await?;
+        use_cases::extend_hold(&organizer.context(), key, hold_id, Some(hold.secret)).await?;
         return Ok(redirect_to(&format!("{back}/exchange?hold={hold_id}")));
     }
     // Without a payment method, the ledger rejects an exchange for which money is due.
     let input = OrderInput::new(storefront.bookings_url());
-    let order =
-        use_cases::book_hold(&organizer.page_context.context(), key, hold_id, Some(hold.secret), input)
-            .await?;
+    let order = use_cases::book_hold(&organizer.context(), key, hold_id, Some(hold.secret), input).await?;
     Ok(redirect_to(&organizer.order_path(order)))
 }
 
@@ -149,9 +135,9 @@ fn find_open_hold(
     named: &str,
 ) -> Result<Option<(HoldId, Hold)>, Problem> {
     let id: HoldId = named.parse().map_err(|_no_id| Problem::hold_expired())?;
-    let hold = organizer.page_context.app.selling.find_hold(id)?.filter(|hold| {
+    let hold = organizer.app.selling.find_hold(id)?.filter(|hold| {
         let is_ours = hold.exchange.as_ref().is_some_and(|old| old.order == order && old.by != Actor::Buyer);
-        is_ours && hold.order.is_none() && hold.expires_at_ms > organizer.page_context.app.now_ms()
+        is_ours && hold.order.is_none() && hold.expires_at_ms > organizer.app.now_ms()
     });
     Ok(hold.map(|hold| (id, hold)))
 }

@@ -32,7 +32,7 @@ use crate::organizer::forms::form::FormValues;
 use crate::organizer::view_models::{Badge, Breadcrumb};
 use crate::selling::documents::DocumentsSection;
 use crate::support::staff_names::load_account_names;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/order.html")]
@@ -79,29 +79,27 @@ struct HistoryRow {
 
 /// Undoes a mistaken scan. Repeating the request has no further effect, because it names the scan.
 pub(in crate::organizer) async fn undo_scan(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let performance = organizer.load_order(id)?.0.order.performance;
     let ticket = posted.form.get("ticket").parse::<TicketId>().ok().filter(|ticket| ticket.order() == id);
     let scan = posted.form.get("scan").parse::<u128>().ok();
     let (ticket, scan) = ticket.zip(scan).ok_or_else(|| Problem::not_found("ticket"))?;
-    door::undo_any_scan(&organizer.page_context.context(), None, ticket, performance, Some(scan)).await?;
+    door::undo_any_scan(&organizer.context(), None, ticket, performance, Some(scan)).await?;
     Ok(redirect_to(&organizer.order_path(id)))
 }
 
 /// Shows the purchase of an order, as far as the caller may open its orders.
 pub(in crate::organizer) async fn show_order(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     storefront: CanonicalUrl,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     let order = &stored.order;
-    let app = &organizer.page_context.app;
+    let app = &organizer.app;
     let localizer = &organizer.localizer;
     let purchase = PurchaseDetails::load(app, localizer.texts(), order, RemoteRecords::none(), &|other| {
         organizer.load_order(other.id).is_ok()
@@ -131,21 +129,20 @@ pub(in crate::organizer) async fn show_order(
         let has_own_link = shows_link && item.order.secret != linked.secret && !item.state.has_ended();
         section.link = has_own_link.then(|| booking_url(&organizer, &item.order, &storefront));
     }
-    let credentials = organizer.page_context.credentials();
+    let credentials = organizer.credentials();
     let documents = DocumentsSection::list(
         &organizer.page_context,
         &purchase,
         &|_id| credentials,
         &organizer.order_path(id),
     )?;
-    let contact =
-        match organizer.page_context.context().authorize(Permission::ViewOrders, Resource::sale(order)) {
-            Ok(grant) if !organizer.is_support_agent() => {
-                let selection = app.selling.customer_selection(&grant);
-                read_local_contact(&app.replica, &selection, CustomerRecord::Order(id), &order.buyer)?
-            }
-            _support => ContactDetails::default(),
-        };
+    let contact = match organizer.context().authorize(Permission::ViewOrders, Resource::sale(order)) {
+        Ok(grant) if !organizer.is_support_agent() => {
+            let selection = app.selling.customer_selection(&grant);
+            read_local_contact(&app.replica, &selection, CustomerRecord::Order(id), &order.buyer)?
+        }
+        _support => ContactDetails::default(),
+    };
     let page = OrderPage {
         frame: organizer.order_page_layout(),
         trail: if items.len() > 1 {
@@ -183,7 +180,7 @@ pub(in crate::organizer) async fn show_order(
         link: if shows_link { booking_url(&organizer, linked, &storefront) } else { String::new() },
         items,
     };
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Returns the histories of all items as one, oldest first. A change of several items is one row.
@@ -199,7 +196,7 @@ fn history_rows(
     for (item, section) in items {
         // Gateway calls may contain details that organizers must not see.
         let calls = if organizer.is_support_agent() {
-            load_gateway_calls(&organizer.page_context.app.replica, section.id)?
+            load_gateway_calls(&organizer.app.replica, section.id)?
         } else {
             Vec::new()
         };
@@ -241,7 +238,7 @@ fn booking_url(organizer: &OrganizerContext, order: &Order, storefront: &Canonic
     let token = if is_platform_staff {
         Some(order.secret)
     } else {
-        organizer.page_context.app.selling.member_link_token(order, organizer.grant.account)
+        organizer.app.selling.member_link_token(order, organizer.grant.account)
     };
     match token.filter(|_token| order.buyer.account.is_none()) {
         Some(token) => format!("{here}?key={}", guest_tokens::encode(token)),

@@ -18,7 +18,7 @@ use super::order_items::payment_scope;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::Badge;
-use crate::web::visit::{PageContext, PostedForm, redirect_to};
+use crate::web::visit::{PostedForm, redirect_to};
 
 /// An e-mail about an order of the purchase.
 pub(in crate::organizer) struct EmailRow {
@@ -47,14 +47,12 @@ pub(in crate::organizer) struct EmailActionForm {
 
 /// Resends an e-mail, or stops a queued one.
 pub(in crate::organizer) async fn resend_or_stop_email(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<EmailActionForm>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let stops = posted.form.what == "stop";
-    use_cases::resend_or_stop_email(&organizer.page_context.context(), id, &posted.form.letter, stops)
-        .await?;
+    use_cases::resend_or_stop_email(&organizer.context(), id, &posted.form.letter, stops).await?;
     Ok(redirect_to(&organizer.order_path(id)))
 }
 
@@ -64,7 +62,7 @@ pub(in crate::organizer) async fn list_emails(
     purchase: &PurchaseDetails,
 ) -> Vec<EmailRow> {
     let localizer = &organizer.localizer;
-    let replica = &organizer.page_context.app.replica;
+    let replica = &organizer.app.replica;
     let mut queries = Vec::new();
     for item in &purchase.items {
         queries.push(email_delivery::emails_for_order(replica, &item.order));

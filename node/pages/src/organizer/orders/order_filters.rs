@@ -42,8 +42,7 @@ impl OrderFilterForm {
         params: &mut OrderListParams,
         title: Option<&str>,
     ) -> Self {
-        let (catalog, mut form) =
-            (organizer.page_context.app.replica.catalog_cache().read(), Self::default());
+        let (catalog, mut form) = (organizer.app.replica.catalog_cache().read(), Self::default());
         let selected = non_empty_param(&params.event_id)
             .and_then(|id| catalog.event_or_draft(id.parse::<EventId>().ok()?))
             .filter(|event| organizer.can_access(event.stamp.owner));
@@ -90,7 +89,7 @@ pub(in crate::organizer) fn select_orders(
     params: &OrderListParams,
 ) -> Result<SellerOrders, Problem> {
     let seller = seller_grant(organizer).map(|grant| grant.organization);
-    SellerOrders::select(organizer.page_context.context(), seller, params)
+    SellerOrders::select(organizer.context(), seller, params)
 }
 
 /// Returns the filters as the start of a query string, with `&` after each.

@@ -10,7 +10,7 @@ use marquee_ledger::terms::PerformanceStatus;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::FieldOption;
 use crate::organizer::view_models::Breadcrumb;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 /// The number of upcoming performances that the form offers. It also has a field for any other one's id.
 const OFFERED_PERFORMANCES: usize = 1_000;
@@ -54,7 +54,7 @@ impl SheetImportPage {
         let rows = organizer.localizer.format_number(rows_max as u64);
         let size = (TEXT_BYTES_MAX >> 20).to_string();
         Self {
-            frame: organizer.page_context.layout(NavItem::Organize),
+            frame: organizer.layout(NavItem::Organize),
             prefix,
             api,
             performances: None,
@@ -83,8 +83,9 @@ impl SheetImportPage {
     }
 }
 
-pub(in crate::organizer) async fn show_order_import(page_context: PageContext) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
+pub(in crate::organizer) async fn show_order_import(
+    organizer: OrganizerContext,
+) -> Result<Response, Problem> {
     let mut page = SheetImportPage::new(
         &organizer,
         "order-import",
@@ -93,11 +94,11 @@ pub(in crate::organizer) async fn show_order_import(page_context: PageContext) -
         ROWS_MAX,
     );
     page.performances = Some(upcoming_performances(&organizer));
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 fn upcoming_performances(organizer: &OrganizerContext) -> Vec<FieldOption> {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let (grant, localizer) = (&organizer.grant, &organizer.localizer);
     catalog
         .unfinished_organization_schedule(grant.organization, localizer.now_ms())

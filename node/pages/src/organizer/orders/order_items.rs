@@ -199,7 +199,7 @@ fn ticket_rows(
     item: &PurchaseItem,
     attendance: &[TicketAttendance],
 ) -> Result<Vec<TicketRow>, Problem> {
-    let selling = &organizer.page_context.app.selling;
+    let selling = &organizer.app.selling;
     let localizer = &organizer.localizer;
     let order = &item.order;
     let performance = &item.performance.performance;
@@ -211,7 +211,7 @@ fn ticket_rows(
     let rows = (0..=u8::MAX).zip(&order.tickets).zip(attendance).map(|((index, ticket), scans)| {
         let words = localizer.format_ticket_line(&hall, &performance.sale, &ticket.place);
         let status = view.ticket(usize::from(index), performance, &hall, Some(&door)).status;
-        let app = &organizer.page_context.app;
+        let app = &organizer.app;
         let id = CardId::sold_as(order.id.ticket(index));
         let state =
             if has_cards { read_ledger(&app.replica, |ledger| ledger.card(id, app.now_ms()))? } else { None };

@@ -28,7 +28,7 @@ use crate::organizer::overview::lookup_hits::{LookupHits, ROOT};
 use crate::organizer::overview::search::SearchHit;
 use crate::organizer::view_models::{Badge, Breadcrumb};
 use crate::support::reservations::ReservationHit;
-use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, redirect_to};
 
 /// Rows per page.
 const PAGE_SIZE: usize = 50;
@@ -78,12 +78,11 @@ pub(in crate::organizer) struct EventTitleQuery {
 
 /// Lists the organization's purchases. A search for an order's number opens that order.
 pub(in crate::organizer) async fn list_orders(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(mut params): Query<OrderListParams>,
     Query(EventTitleQuery { title }): Query<EventTitleQuery>,
     pagination: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let words = params.q.clone().unwrap_or_default();
     // A name can resemble a booking number, so a failed lookup still searches. The list reports unreachable venues.
     if let Ok(Some(order)) = resolve_order_number(&organizer, &words).await {
@@ -115,7 +114,7 @@ pub(in crate::organizer) async fn list_orders(
         Err(problem) if problem.code() == kinds::INVALID_QUERY.code => page.has_invalid_filter = true,
         Err(problem) => return Err(problem),
     }
-    let mut response = organizer.page_context.render(&page)?;
+    let mut response = organizer.render(&page)?;
     if page.has_invalid_filter {
         *response.status_mut() = StatusCode::BAD_REQUEST;
     }
@@ -129,7 +128,7 @@ pub(in crate::organizer) async fn resolve_order_number(
     text: &str,
 ) -> Result<Option<OrderId>, Problem> {
     let Ok(number) = text.parse::<BookingNumber>() else { return Ok(parse_order_reference(text)) };
-    let app = &organizer.page_context.app;
+    let app = &organizer.app;
     let Some(id) = app.selling.find_by_booking_number(number).await? else { return Ok(None) };
     let orders = app.replica.context().orders(app.replica.id(), &[id]).await?;
     let is_visible = orders
@@ -140,12 +139,11 @@ pub(in crate::organizer) async fn resolve_order_number(
 
 /// Lists the orders of a performance.
 pub(in crate::organizer) async fn list_performance_orders(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
     if let Some(order) = resolve_order_number(&organizer, &q).await? {
         return Ok(redirect_to(&format!("/organizer/orders/{order}")));
@@ -162,12 +160,11 @@ pub(in crate::organizer) async fn list_performance_orders(
 
 /// Lists the orders of an event, grouped by performance.
 pub(in crate::organizer) async fn list_event_orders(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     Query(OrderSearchBoxQuery { q }): Query<OrderSearchBoxQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     if let Some(order) = resolve_order_number(&organizer, &q).await? {
         return Ok(redirect_to(&format!("/organizer/orders/{order}")));
@@ -187,7 +184,7 @@ async fn render_list(
     mut page: OrdersPage,
     pagination: &Pagination,
 ) -> Result<Response, Problem> {
-    let selling = &organizer.page_context.app.selling;
+    let selling = &organizer.app.selling;
     let words = Keywords::new(&page.words);
     let is_per_purchase = page.performance.is_none() && !words.is_empty();
     let orders = if words.is_empty() {
@@ -211,7 +208,7 @@ async fn render_list(
             let reserved = selling.find_reservations(&selection, &filter).await;
             page.reservations = ReservationHit::list(&organizer.page_context, &reserved);
             let queries = vec![LookupQuery::beside(&found, selection, filter)];
-            let similar = organizer.page_context.app.replica.look_up(queries).await;
+            let similar = organizer.app.replica.look_up(queries).await;
             page.lookup = LookupHits::load(&organizer.page_context, similar, ROOT).await?;
         }
         page.next = found.next.and_then(encode_cursor);
@@ -223,7 +220,7 @@ async fn render_list(
     } else {
         orders.iter().map(|order| PurchaseRow::new(&organizer.page_context, order, Vec::new())).collect()
     };
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 fn build_page(
@@ -235,7 +232,7 @@ fn build_page(
     with_dates: bool,
 ) -> OrdersPage {
     OrdersPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         reservations: Vec::new(),
         lookup: LookupHits::default(),
         trail,

@@ -62,7 +62,7 @@ impl MoneySection {
         purchase: &PurchaseDetails,
         names: &BTreeMap<AccountId, String>,
     ) -> Result<Self, Problem> {
-        let app = &organizer.page_context.app;
+        let app = &organizer.app;
         let localizer = &organizer.localizer;
         let mut items: Vec<&PurchaseItem> = purchase.items.iter().collect();
         items.sort_by_key(|item| item.order.id);

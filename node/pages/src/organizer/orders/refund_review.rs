@@ -85,7 +85,7 @@ impl RefundReview {
     ) -> Result<(), Problem> {
         let Some(name) = item.order.package_name() else { return Ok(()) };
         let localizer = &organizer.localizer;
-        let replica = &organizer.page_context.app.replica;
+        let replica = &organizer.app.replica;
         let sale = read_ledger(replica, |ledger| ledger.order_extension(item.order.id))?.package;
         if sale.is_some_and(|sale| sale.is_series) {
             self.add_note(localizer.with("org-refund-ends-subscription", "name", name));
@@ -113,7 +113,7 @@ impl RefundReview {
 
 /// Below this feature level, a cancellation always frees the seats, and a refund does not wait for a dispute.
 fn has_after_sales_rules(organizer: &OrganizerContext, order: &Order) -> bool {
-    office_level(&organizer.page_context.app.replica, order.performance.office()) >= levels::AFTER_SALES
+    office_level(&organizer.app.replica, order.performance.office()) >= levels::AFTER_SALES
 }
 
 /// `text_key` adapts a text to what the order sells.

@@ -24,7 +24,7 @@ use crate::organizer::forms::form::{FormValues, first_pointer_segment};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/refund.html")]
@@ -100,11 +100,10 @@ pub(crate) fn can_refund(purchase: &PurchaseView<'_>) -> bool {
 
 /// Shows the refund form, or the review step if the query has `review`.
 pub(in crate::organizer) async fn show_refund_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     let mut filled = FormState::from_fields(FormValues::from_query(&uri));
     let fields = &mut filled.fields;
@@ -115,12 +114,12 @@ pub(in crate::organizer) async fn show_refund_form(
         }
         fields.push("what", if all.is_empty() { "amount" } else { "all" });
     }
-    let purchase = organizer.page_context.app.selling.purchase_view(&stored.order)?;
+    let purchase = organizer.app.selling.purchase_view(&stored.order)?;
     let is_review = fields.contains("review");
     let selection = if is_review { parse_refund_form(&organizer, &purchase, &mut filled)? } else { None };
     let page = build_page(&organizer, &purchase, &details, &filled, selection.as_ref())?;
     if filled.faulty.is_empty() {
-        organizer.page_context.render(&page)
+        organizer.render(&page)
     } else {
         organizer.show_rejected_form(&filled, &page)
     }
@@ -128,21 +127,13 @@ pub(in crate::organizer) async fn show_refund_form(
 
 /// Issues the refund.
 pub(in crate::organizer) async fn issue_refund(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     let order = &stored.order;
-    if organizer
-        .page_context
-        .app
-        .selling
-        .recorded_outcome(id.partition(), posted.idempotency_key())
-        .await?
-        .is_some()
-    {
+    if organizer.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
         return Ok(redirect_to(&organizer.order_path(id)));
     }
     let mut filled = FormState::from_submission(&posted);
@@ -154,7 +145,7 @@ pub(in crate::organizer) async fn issue_refund(
     for ticket in posted.form.get("tickets").split_whitespace() {
         filled.fields.push(ticket_field, ticket);
     }
-    let purchase = organizer.page_context.app.selling.purchase_view(order)?;
+    let purchase = organizer.app.selling.purchase_view(order)?;
     let Some(selection) = parse_refund_form(&organizer, &purchase, &mut filled)? else {
         return organizer
             .show_rejected_form(&filled, &build_page(&organizer, &purchase, &details, &filled, None)?);
@@ -162,10 +153,9 @@ pub(in crate::organizer) async fn issue_refund(
     // If the amount changed after the review, show the review again.
     if filled.fields.get("expected").parse() != Ok(selection.reviewed_amount()) {
         let page = build_page(&organizer, &purchase, &details, &filled, Some(&selection))?;
-        return organizer.page_context.render_with_status(StatusCode::CONFLICT, &page);
+        return organizer.render_with_status(StatusCode::CONFLICT, &page);
     }
-    let (context, key, reason) =
-        (organizer.page_context.context(), posted.idempotency_key(), filled.fields.get("reason"));
+    let (context, key, reason) = (organizer.context(), posted.idempotency_key(), filled.fields.get("reason"));
     let tickets: Vec<TicketId> = selection.tickets.iter().map(|index| ticket_id(order, *index)).collect();
     let tickets = (!tickets.is_empty()).then_some(tickets);
     let done = if !selection.dates.is_empty() {
@@ -228,7 +218,7 @@ fn preview_remaining_dates(
     organizer: &OrganizerContext,
     order: &Order,
 ) -> Result<Option<RemainingRefund>, Problem> {
-    let replica = &organizer.page_context.app.replica;
+    let replica = &organizer.app.replica;
     let level = office_level(replica, order.performance.office());
     if level < levels::WHOLE_PURCHASES {
         return Ok(None);
@@ -319,11 +309,10 @@ fn build_page(
 ) -> Result<RefundPage, Problem> {
     let FormState { fields, faulty, .. } = filled;
     let localizer = &organizer.localizer;
-    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
+    let hall = organizer.app.selling.seat_map(&details.performance)?;
     let order = purchase.order();
-    let used = read_ledger(&organizer.page_context.app.replica, |ledger| ledger.used_tickets(order))?;
-    let view =
-        PurchaseDetails::new(&organizer.page_context.app, localizer.texts(), purchase.orders().to_vec())?;
+    let used = read_ledger(&organizer.app.replica, |ledger| ledger.used_tickets(order))?;
+    let view = PurchaseDetails::new(&organizer.app, localizer.texts(), purchase.orders().to_vec())?;
     let item = view.item(order.id).ok_or_else(|| Problem::not_found("order"))?;
     let is_card_sale = !item.kind.is_admission();
     let checkbox = |field: &'static str, index: usize, price: i64| {
@@ -404,10 +393,9 @@ fn build_page(
         tickets,
         refund_amount: fields.get("refund_amount"),
         allows_choices: purchase.allows_choices() && !is_card_sale,
-        allows_credit: office_level(&organizer.page_context.app.replica, order.performance.office())
-            >= levels::CARDS
+        allows_credit: office_level(&organizer.app.replica, order.performance.office()) >= levels::CARDS
             && !is_card_sale
-            && credit_restriction(&organizer.page_context.app.replica, order.id)?.is_none(),
+            && credit_restriction(&organizer.app.replica, order.id)?.is_none(),
         is_credit: fields.contains("credit"),
         refund_tickets,
         extras,

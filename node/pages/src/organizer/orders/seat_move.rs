@@ -20,7 +20,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::selling::exchange::{FormPairs, find_field};
 use crate::selling::packages::seats::{PackageSeats, query_values};
 use crate::selling::seat_selection::show_package_seats;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/seat_move.html")]
@@ -44,11 +44,10 @@ struct SeatMove<'o> {
 }
 
 pub(in crate::organizer) async fn show_seat_move(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut page = SeatMovePage {
         frame: organizer.order_page_layout(),
         back: organizer.order_path(id),
@@ -60,23 +59,22 @@ pub(in crate::organizer) async fn show_seat_move(
             return flow.show_map(None);
         }
         let localizer = &organizer.localizer;
-        let hall = organizer.page_context.app.selling.seat_map(&flow.dates[0].performance)?;
+        let hall = organizer.app.selling.seat_map(&flow.dates[0].performance)?;
         page.seats.extend(flow.series.seats.iter().map(|seat| format_seat(localizer.texts(), &hall, seat.0)));
         page.dates.extend(flow.dates.iter().map(|date| {
             let start = localizer.format_time(date.performance.schedule.starts_at_ms, &date.zone);
             format!("{}, {}", date.event.facts.title, start.text)
         }));
     }
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 pub(in crate::organizer) async fn submit_seat_move(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     uri: Uri,
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let page_context = &organizer.page_context;
     let Some(flow) = SeatMove::load(&organizer, id, &uri)? else {
         return Ok(redirect_to(&format!("{}/seats", organizer.order_path(id))));
@@ -96,7 +94,7 @@ pub(in crate::organizer) fn seat_move_href(
     organizer: &OrganizerContext,
     purchase: &PurchaseDetails,
 ) -> Result<Option<String>, Problem> {
-    let app = &organizer.page_context.app;
+    let app = &organizer.app;
     let Some(item) = purchase.items.iter().find(|item| item.kind.is_in_package()) else { return Ok(None) };
     let order = &item.order;
     let is_movable = !organizer.is_support_agent()
@@ -107,14 +105,9 @@ pub(in crate::organizer) fn seat_move_href(
 
 impl<'o> SeatMove<'o> {
     fn load(organizer: &'o OrganizerContext, id: OrderId, uri: &Uri) -> Result<Option<Self>, Problem> {
-        let app = &organizer.page_context.app;
+        let app = &organizer.app;
         organizer.load_order(id)?;
-        use_cases::authorize_order(
-            &organizer.page_context.context(),
-            id,
-            ActingAs::Seller,
-            EXCHANGE_PERMISSIONS,
-        )?;
+        use_cases::authorize_order(&organizer.context(), id, ActingAs::Seller, EXCHANGE_PERMISSIONS)?;
         let Some(series) = read_ledger(&app.replica, |ledger| ledger.movable_series(id, app.now_ms()))?
         else {
             return Ok(None);
@@ -130,7 +123,7 @@ impl<'o> SeatMove<'o> {
 
     /// Returns the ids of the seats that the subscriber keeps, and of those that were picked on the map.
     fn read_seats(&self, fields: &[(String, String)]) -> Result<Vec<String>, Problem> {
-        let app = &self.organizer.page_context.app;
+        let app = &self.organizer.app;
         let performance = &self.dates[0].performance;
         let json = find_field(fields, "selection").ok_or_else(|| Problem::new(kinds::EMPTY_SELECTION))?;
         let mut seats = Vec::new();

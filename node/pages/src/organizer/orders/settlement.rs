@@ -21,7 +21,7 @@ use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, fir
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/settlement.html")]
@@ -139,10 +139,9 @@ pub(in crate::organizer) fn open_balances(
         actions.extend((order.transfer_received() > 0).then_some(DebtAction::WriteOffInvoice));
         let mut open =
             balance("bank_transfer", key, order.transfer_shortfall(), order.placed_at_ms, &actions);
-        if let (Some(due), Some(details)) = (
-            order.transfer_due(),
-            organizer.page_context.app.selling.performance_details_or_draft(order.performance),
-        ) {
+        if let (Some(due), Some(details)) =
+            (order.transfer_due(), organizer.app.selling.performance_details_or_draft(order.performance))
+        {
             open.description = localizer.with(
                 if due.due_at_ms < localizer.now_ms() {
                     "bank-transfer-overdue"
@@ -160,33 +159,27 @@ pub(in crate::organizer) fn open_balances(
 
 /// Shows the form for the action in the query. Redirects to the order if the action is no longer possible.
 pub(in crate::organizer) async fn show_settlement_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     if is_reversal(&uri) {
         let page = build_reversal_page(&organizer, &stored.order, &details, &FormState::default())?;
-        return organizer.page_context.render(&page);
+        return organizer.render(&page);
     }
     let Some(action) = parse_action(&uri) else { return Ok(redirect_to(&organizer.order_path(id))) };
     let page = build_page(&organizer, &stored.order, &details, action, &FormState::default())?;
-    if page.balance.is_some() {
-        organizer.page_context.render(&page)
-    } else {
-        Ok(redirect_to(&organizer.order_path(id)))
-    }
+    if page.balance.is_some() { organizer.render(&page) } else { Ok(redirect_to(&organizer.order_path(id))) }
 }
 
 /// Applies the action in the query.
 pub(in crate::organizer) async fn submit_settlement(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, details) = organizer.load_order(id)?;
     let order = &stored.order;
     if is_reversal(&uri) {
@@ -197,8 +190,7 @@ pub(in crate::organizer) async fn submit_settlement(
     if let Some(action) = parse_form(order, chosen, &mut filled) {
         // Do not check the balance first, so that a repeated submission gets the original response.
         let (key, reason) = (posted.idempotency_key(), filled.fields.get("reason"));
-        let (context, value_date) =
-            (organizer.page_context.context(), filled.fields.get_non_empty("value_date"));
+        let (context, value_date) = (organizer.context(), filled.fields.get_non_empty("value_date"));
         let done = if let DebtAction::InvoicePaid(amount) = action {
             use_cases::record_payment(&context, key, id, amount, value_date.as_deref(), &reason).await
         } else {
@@ -226,12 +218,12 @@ async fn submit_reversal(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let mut filled = FormState::from_submission(&posted);
-    let max = organizer.page_context.app.selling.purchase_view(order)?.reversible_payment();
+    let max = organizer.app.selling.purchase_view(order)?.reversible_payment();
     // The form has the same amount and reason as the payment that it reverses.
     if let Some(DebtAction::InvoicePaid(amount)) =
         parse_form(order, DebtAction::InvoicePaid(None), &mut filled)
     {
-        let context = organizer.page_context.context();
+        let context = organizer.context();
         let reason = filled.fields.get("reason");
         let done =
             use_cases::reverse_payment(&context, posted.idempotency_key(), order.id, amount, &reason).await;
@@ -254,7 +246,7 @@ fn build_reversal_page(
     filled: &FormState,
 ) -> Result<SettlementPage, Problem> {
     let localizer = &organizer.localizer;
-    let max = organizer.page_context.app.selling.purchase_view(order)?.reversible_payment();
+    let max = organizer.app.selling.purchase_view(order)?.reversible_payment();
     let hint = localizer.with("org-reversal-hint", "amount", &localizer.format_money(max, order.currency));
     let amount = Field { inputmode: "decimal", ..Field::text("amount", localizer.t("org-amount")) };
     let reason = Field::text("reason", localizer.t("org-reason")).with_max_chars(REASON_CHARS_MAX);
@@ -330,7 +322,7 @@ fn build_page(
     filled: &FormState,
 ) -> Result<SettlementPage, Problem> {
     let localizer = &organizer.localizer;
-    let balance = open_balances(organizer, &organizer.page_context.app.selling.purchase_view(order)?)
+    let balance = open_balances(organizer, &organizer.app.selling.purchase_view(order)?)
         .into_iter()
         .find(|balance| balance.links.iter().any(|link| link.action == Some(action)));
     let (name, effect) = match balance.as_ref().map(|balance| balance.kind) {

@@ -22,7 +22,7 @@ use crate::organizer::forms::form::{
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/transfer.html")]
@@ -53,21 +53,19 @@ struct PendingTransfer {
 }
 
 pub(in crate::organizer) async fn show_transfer_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, _details) = organizer.load_order(id)?;
-    organizer.page_context.render(&build_page(&organizer, &stored.order, &FormState::default())?)
+    organizer.render(&build_page(&organizer, &stored.order, &FormState::default())?)
 }
 
 /// Offers the selected tickets, or cancels the transfer of the ticket in `withdraw`.
 pub(in crate::organizer) async fn submit_transfer(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<OrderId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize_for_orders(page_context)?;
     let (stored, _details) = organizer.load_order(id)?;
     let mut state = FormState::from_submission(&posted);
     let fields = &state.fields;
@@ -79,7 +77,7 @@ pub(in crate::organizer) async fn submit_transfer(
     };
     let tickets = selected.iter().map(|ticket| ticket.parse::<TicketId>()).collect::<Result<Vec<_>, _>>();
     let tickets = tickets.map_err(|_error| Problem::not_found("ticket"))?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let result =
         use_cases::transfer_as_staff(&context, posted.idempotency_key(), id, tickets, recipient).await;
     let field_of = |pointer: &str| first_pointer_segment(pointer).replace("tickets", "ticket");
@@ -94,7 +92,7 @@ fn build_page(
     order: &Order,
     state: &FormState,
 ) -> Result<TransferPage, Problem> {
-    let app = &organizer.page_context.app;
+    let app = &organizer.app;
     let localizer = &organizer.localizer;
     let purchase = PurchaseDetails::new(app, localizer.texts(), vec![order.clone()])?;
     let item = purchase.leading_item();
@@ -135,7 +133,7 @@ impl TransferPage {
         state: &FormState,
     ) -> Result<(), Problem> {
         let localizer = &organizer.localizer;
-        let used = read_ledger(&organizer.page_context.app.replica, |ledger| ledger.used_tickets(order))?;
+        let used = read_ledger(&organizer.app.replica, |ledger| ledger.used_tickets(order))?;
         let mut options = Vec::new();
         for ((index, ticket), seat) in order.valid_tickets().zip(seats) {
             // The cast is safe: an order has at most 200 tickets.
@@ -147,7 +145,7 @@ impl TransferPage {
                     ticket: id,
                     seat: seat.clone(),
                     recipient: format!("{} ({})", to.name, to.email),
-                    link: link.map(|path| organizer.page_context.absolute_url(&path)),
+                    link: link.map(|path| organizer.absolute_url(&path)),
                     request: random_token(),
                 });
                 continue;

@@ -96,16 +96,14 @@ pub(in crate::organizer) async fn list_items(
 
 fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<AttentionItem> {
     let localizer = &organizer.localizer;
-    let record = record_or_implicit(
-        &organizer.page_context.app.replica.catalog_cache().read(),
-        organizer.grant.organization,
-    );
+    let record =
+        record_or_implicit(&organizer.app.replica.catalog_cache().read(), organizer.grant.organization);
     let mut items = Vec::new();
     for notice in super::setup::restrictions(organizer) {
         items.push(AttentionItem::new("status", notice.title, "/organizer/setup"));
     }
     {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let taken_down = &catalog.organizations().extension(record.id).taken_down;
         for event in taken_down.iter().filter_map(|id| catalog.event_or_draft(*id)) {
             let text = localizer.with("takedown-notice", "title", &event.facts.title);
@@ -118,8 +116,7 @@ fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<A
         items.push(AttentionItem::new("payouts", localizer.t("dashboard-payouts"), "/organizer/payouts"));
     }
     if frame.may_open("/organizer/api-keys") {
-        let known =
-            credentials::in_catalog(&organizer.page_context.app.replica.catalog_cache().read(), &record);
+        let known = credentials::in_catalog(&organizer.app.replica.catalog_cache().read(), &record);
         if known.iter().any(|credential| credential.needs_review(&record)) {
             items.push(AttentionItem::new(
                 "credentials",
@@ -140,7 +137,7 @@ fn organization_items(organizer: &OrganizerContext, frame: &PageLayout) -> Vec<A
 
 /// A guest may not open the balances of its host's whole venue, so it gets an item for each performance.
 async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let (app, grant, localizer) = (&organizer.page_context.app, &organizer.grant, &organizer.localizer);
+    let (app, grant, localizer) = (&organizer.app, &organizer.grant, &organizer.localizer);
     if !grant.has(Permission::ViewOrders) {
         return Vec::new();
     }
@@ -173,8 +170,7 @@ async fn balance_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
 }
 
 async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let (replica, grant, localizer) =
-        (&organizer.page_context.app.replica, &organizer.grant, &organizer.localizer);
+    let (replica, grant, localizer) = (&organizer.app.replica, &organizer.grant, &organizer.localizer);
     if !grant.has(Permission::ViewOrders) {
         return Vec::new();
     }
@@ -202,7 +198,7 @@ async fn dispute_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
 }
 
 async fn invoice_items(organizer: &OrganizerContext) -> Vec<AttentionItem> {
-    let (replica, grant) = (&organizer.page_context.app.replica, &organizer.grant);
+    let (replica, grant) = (&organizer.app.replica, &organizer.grant);
     if !grant.has(Permission::ViewOrders) {
         return Vec::new();
     }
@@ -238,7 +234,7 @@ async fn question_item(organizer: &OrganizerContext) -> Option<AttentionItem> {
         after: None,
         limit: 1,
     };
-    let (replica, claims) = (&organizer.page_context.app.replica, organizer.page_context.caller.claims()?);
+    let (replica, claims) = (&organizer.app.replica, organizer.caller.claims()?);
     let open = list_for_agent(replica, claims, query).await.ok()?;
     if open.conversations.is_empty() {
         return (open.silent > 0).then(|| AttentionItem::incomplete(organizer));
@@ -247,7 +243,7 @@ async fn question_item(organizer: &OrganizerContext) -> Option<AttentionItem> {
 }
 
 async fn webhook_item(organizer: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
-    let (app, owner) = (&organizer.page_context.app, organizer.grant.organization.owner());
+    let (app, owner) = (&organizer.app, organizer.grant.organization.owner());
     let replica = &app.replica;
     if !frame.may_open("/organizer/webhooks")
         || allowed_destinations(app.settings().cluster.webhooks.receivers).is_none()
@@ -266,7 +262,7 @@ async fn webhook_item(organizer: &OrganizerContext, frame: &PageLayout) -> Optio
 }
 
 fn draft_item(organizer: &OrganizerContext, frame: &PageLayout) -> Option<AttentionItem> {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let count = catalog.drafts().filter(|event| organizer.can_access(event.stamp.owner)).count() as u64;
     (count > 0 && frame.may_open("/organizer/programme")).then(|| {
         AttentionItem::new(

@@ -15,7 +15,7 @@ use super::attention::{self, AttentionGroup};
 use super::today::{self, RecentSales, TodayRow};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::view_models::OccupancyBar;
-use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/dashboard.html")]
@@ -47,15 +47,14 @@ pub(in crate::organizer) struct DashboardQuery {
 
 /// Shows the Today page. A cursor belongs to the event list.
 pub(in crate::organizer) async fn show_dashboard(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(query): Query<DashboardQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     if let Some(cursor) = page.decode_cursor::<usize>()?.and_then(encode_cursor) {
         return Ok(redirect_to(&format!("/organizer/events?cursor={cursor}")));
     }
-    let frame = organizer.page_context.layout(NavItem::Organize);
+    let frame = organizer.layout(NavItem::Organize);
     let needs_setup = frame.may_open("/organizer/setup") && !super::setup::is_complete(&organizer);
     let (items, today, (sales, gaps)) = tokio::join!(
         Box::pin(attention::list_items(&organizer, &frame)),
@@ -63,7 +62,7 @@ pub(in crate::organizer) async fn show_dashboard(
         Box::pin(today::sum_recent_sales(&organizer)),
     );
     let (today, has_more_today) = today?;
-    organizer.page_context.render(&DashboardPage {
+    organizer.render(&DashboardPage {
         frame,
         sees_all: organizer.is_operator(),
         attention: attention::group_by_kind(items),
@@ -85,7 +84,7 @@ pub(in crate::organizer) fn performance_row(
         organizer.grant.has(Permission::ViewSales).then(|| OccupancyBar::new(&organizer.localizer, counts));
     // A performance's own page consists of sales figures.
     let subpage = if bar.is_some() { "" } else { "/orders" };
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let zone = catalog.time_zone(performance.venue);
     let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
     let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());

@@ -17,7 +17,7 @@ use crate::organizer::orders::order_filters::{encode_param, select_orders};
 use crate::organizer::orders::purchase_rows::PurchaseRow;
 use crate::organizer::orders::{customers, order_list};
 use crate::support::reservations::ReservationHit;
-use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, redirect_to};
 
 const HITS_PER_KIND: usize = 5;
 
@@ -90,7 +90,7 @@ impl SearchPage {
     /// Creates the page without results.
     pub(in crate::organizer) fn new(organizer: &OrganizerContext, words: String) -> Self {
         Self {
-            frame: organizer.page_context.layout(NavItem::Organize),
+            frame: organizer.layout(NavItem::Organize),
             reservations: Vec::new(),
             words,
             groups: Vec::new(),
@@ -102,10 +102,9 @@ impl SearchPage {
 
 /// Shows the matches. An order's number opens that order.
 pub(in crate::organizer) async fn show_results(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(mut params): Query<OrderListParams>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let query = SearchQuery { q: params.q.take().unwrap_or_default() };
     let (words, mut groups, mut gaps) = (query.text(), Vec::new(), Gaps::default());
     if let Ok(Some(order)) = order_list::resolve_order_number(&organizer, &words).await {
@@ -116,7 +115,7 @@ pub(in crate::organizer) async fn show_results(
     if !words.is_empty() {
         groups.push(event_hits(&organizer, &query));
 
-        let mut scan = organizer.page_context.app.selling.scan_customers(&organizer.grant, &words, None);
+        let mut scan = organizer.app.selling.scan_customers(&organizer.grant, &words, None);
         let found = Box::pin(scan.page(None, HITS_PER_KIND)).await;
         let hits =
             found.customers.iter().map(|customer| customers::search_hit(&organizer, customer)).collect();
@@ -144,8 +143,8 @@ pub(in crate::organizer) async fn show_results(
         gaps.merge(found.gaps);
     }
     groups.retain(|group| group.has_more || !group.hits.is_empty());
-    let frame = organizer.page_context.layout(NavItem::Organize);
-    organizer.page_context.render(&SearchPage { frame, reservations, words, groups, lookup, gaps })
+    let frame = organizer.layout(NavItem::Organize);
+    organizer.render(&SearchPage { frame, reservations, words, groups, lookup, gaps })
 }
 
 fn event_hits(organizer: &OrganizerContext, query: &SearchQuery) -> HitGroup {

@@ -11,7 +11,7 @@ use marquee_state::organizations::{Capability, Organization, Permission, Resourc
 
 use crate::organizer::access::OrganizerContext;
 use crate::web::error_pages::ProblemText;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/setup.html")]
@@ -56,14 +56,14 @@ pub(in crate::organizer) fn is_complete(organizer: &OrganizerContext) -> bool {
 
 /// Returns whether the organization's paid tickets are off sale until it connects a payout account.
 pub(in crate::organizer) fn needs_payouts(organizer: &OrganizerContext) -> bool {
-    let (app, id) = (&organizer.page_context.app, organizer.grant.organization);
+    let (app, id) = (&organizer.app, organizer.grant.organization);
     app.selling.needs_connected_account(id)
         && app.replica.catalog_cache().read().allows(Capability::ConnectPayouts, Resource::Organization(id))
 }
 
 /// Explains everything that restricts the organization as a whole.
 pub(in crate::organizer) fn restrictions(organizer: &OrganizerContext) -> Vec<ProblemText> {
-    let (app, id) = (&organizer.page_context.app, organizer.grant.organization);
+    let (app, id) = (&organizer.app, organizer.grant.organization);
     let (needs_payouts, catalog) = (needs_payouts(organizer), app.replica.catalog_cache().read());
     let mut names: Vec<_> = [Capability::Sell, Capability::Refund, Capability::Export]
         .into_iter()
@@ -76,19 +76,16 @@ pub(in crate::organizer) fn restrictions(organizer: &OrganizerContext) -> Vec<Pr
     } else if let Some(block) = catalog.organizations().payment_block(id) {
         names.push(if block.account.is_some() { block.reason.name() } else { "operator-account-blocked" });
     }
-    names.into_iter().map(|name| ProblemText::for_restriction(organizer.page_context.texts(), name)).collect()
+    names.into_iter().map(|name| ProblemText::for_restriction(organizer.texts(), name)).collect()
 }
 
 /// Shows the checklist.
-pub(in crate::organizer) async fn show_checklist(page_context: PageContext) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let record = record_or_implicit(
-        &organizer.page_context.app.replica.catalog_cache().read(),
-        organizer.grant.organization,
-    );
+pub(in crate::organizer) async fn show_checklist(organizer: OrganizerContext) -> Result<Response, Problem> {
+    let record =
+        record_or_implicit(&organizer.app.replica.catalog_cache().read(), organizer.grant.organization);
     let restrictions = restrictions(&organizer);
-    organizer.page_context.render(&SetupPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&SetupPage {
+        frame: organizer.layout(NavItem::Organize),
         name: record.profile.name.clone(),
         is_complete: restrictions.is_empty() && is_complete(&organizer),
         restrictions,
@@ -112,7 +109,7 @@ fn build_steps(organizer: &OrganizerContext, record: &Organization) -> Vec<Setup
     };
 
     let mut steps = vec![step("organization", ["setup-organization", "setup-organization-text"], true, None)];
-    let is_open = organizer.page_context.app.settings().cluster.organizations.sign_up == SignUpMode::Open;
+    let is_open = organizer.app.settings().cluster.organizations.sign_up == SignUpMode::Open;
     // An organizer's own organization never applied.
     if !is_approved || (!is_open && record.is_signed_up()) {
         steps.push(step("approval", ["setup-approval", "sell-approval"], is_approved, None));
@@ -130,9 +127,9 @@ fn build_steps(organizer: &OrganizerContext, record: &Organization) -> Vec<Setup
     let publication = event
         .filter(|_event| has_performance && record.status.allows(Capability::Publish))
         .and_then(|id| link(format!("/organizer/programme?events={id}"), "setup-publish"));
-    let needs_payouts = organizer.page_context.app.selling.needs_connected_account(record.id);
+    let needs_payouts = organizer.app.selling.needs_connected_account(record.id);
     let payouts_text = if needs_payouts { "decision-text-not-connected" } else { "setup-payouts-text" };
-    if organizer.page_context.app.replica.context().has_gateway() {
+    if organizer.app.replica.context().has_gateway() {
         steps.push(SetupStep {
             is_optional: !needs_payouts,
             ..step("payouts", ["setup-payouts", payouts_text], has_payouts, payouts)
@@ -168,7 +165,7 @@ fn finishing_steps(
     let logo = Some("/organizer/logo".to_owned());
     let widget = published.and(venue).map(|id| format!("/organizer/venues/{id}#embed-title"));
     let shop = published.and_then(|id| {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         catalog.event(id).map(|event| event_path(&catalog, event))
     });
     let door = venue.map(|id| format!("/organizer/venues/{id}/office"));
@@ -200,7 +197,7 @@ fn finishing_steps(
 
 impl CatalogProgress {
     fn read(organizer: &OrganizerContext) -> Self {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let venue = organizer.grant.venues(&catalog).next().map(|venue| venue.id);
         let has_hall = catalog.halls().any(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         let mut furthest = None;

@@ -64,13 +64,12 @@ pub(in crate::organizer) async fn if_prompt<T, E>(query: impl Future<Output = Re
 
 /// Returns the date at a venue at a given time.
 fn local_day(organizer: &OrganizerContext, venue: VenueId, at_ms: u64) -> Day {
-    current_day(at_ms, &organizer.page_context.app.replica.catalog_cache().read().time_zone(venue))
+    current_day(at_ms, &organizer.app.replica.catalog_cache().read().time_zone(venue))
 }
 
 /// Returns a page of the published performances that take place today, and the first one of the next page.
 fn select_performances(organizer: &OrganizerContext, skip: usize) -> Vec<Arc<Performance>> {
-    let (catalog, now_ms) =
-        (organizer.page_context.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
+    let (catalog, now_ms) = (organizer.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
     let window = now_ms.saturating_sub(LONGEST_DAY_MS)..now_ms + LONGEST_DAY_MS;
     let candidates: Vec<_> = if organizer.is_operator() {
         catalog.schedule(window).collect()
@@ -93,7 +92,7 @@ pub(in crate::organizer) async fn list_performances(
     organizer: &OrganizerContext,
     skip: usize,
 ) -> Result<(Vec<TodayRow>, bool), Problem> {
-    let app = &organizer.page_context.app;
+    let app = &organizer.app;
     let mut shown = select_performances(organizer, skip);
     let has_more = shown.len() > ROWS_MAX;
     shown.truncate(ROWS_MAX);
@@ -119,7 +118,7 @@ pub(in crate::organizer) async fn list_performances(
 
 /// Sends one query to each group, and leaves out the performances of those that do not respond.
 async fn count_admitted(organizer: &OrganizerContext, ids: &[PerformanceId]) -> BTreeMap<PerformanceId, u32> {
-    let replica = &organizer.page_context.app.replica;
+    let replica = &organizer.app.replica;
     let mut groups = BTreeMap::<_, Vec<PerformanceId>>::new();
     for id in ids {
         let venue = id.partition();
@@ -147,7 +146,7 @@ async fn count_admitted(organizer: &OrganizerContext, ids: &[PerformanceId]) -> 
 /// no performance, or the member may not see sales.
 fn select_venues(organizer: &OrganizerContext) -> Option<(Currency, Vec<(Day, Selection)>)> {
     let grant = Some(&organizer.grant).filter(|grant| grant.has(Permission::ViewSales))?;
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let (scope, venues): (_, Vec<_>) = if organizer.is_operator() {
         (OrganizerScope::All, catalog.venues_all().collect())
     } else {
@@ -178,7 +177,7 @@ pub(in crate::organizer) async fn sum_recent_sales(
     let mut queries = Vec::new();
     for (day, selection) in &selections {
         let query = SalesReportQuery::days_only(DayRange { from: day.saturating_sub(6), until: *day });
-        queries.push(organizer.page_context.app.selling.sales_report(selection, query));
+        queries.push(organizer.app.selling.sales_report(selection, query));
     }
     let reports = join_all(queries).await;
     let (mut today, mut week, mut has_uncounted) = (BTreeMap::new(), BTreeMap::new(), false);

@@ -147,13 +147,12 @@ impl Schedule {
 impl PackageForm {
     /// A new package belongs to `venue`, which defaults to the organization's first one.
     async fn load(
-        page_context: PageContext,
+        organizer: OrganizerContext,
         id: Option<PackageId>,
         uri: &Uri,
         venue: &str,
     ) -> Result<Self, Problem> {
-        let organizer = OrganizerContext::authorize(page_context)?;
-        let context = organizer.page_context.context();
+        let context = organizer.context();
         let stored = match id {
             Some(id) => Some(packages::managed_package(&context, id).await?),
             None => None,
@@ -214,7 +213,7 @@ impl PackageForm {
     fn show(&self) -> Result<Response, Problem> {
         let blank = || FormValues::from_pairs([("kind", "series"), ("min_events", "3")]);
         let fields = self.stored.as_ref().map_or_else(blank, |package| self.stored_fields(package));
-        self.organizer.page_context.render(&self.build_page(&FormState::from_fields(fields)))
+        self.organizer.render(&self.build_page(&FormState::from_fields(fields)))
     }
 
     async fn submit(&self, posted: &PostedForm<FormValues>) -> Result<Response, Problem> {
@@ -224,13 +223,9 @@ impl PackageForm {
             // A repeated submission no longer differs from the stored dates, but must lead to the same page.
             let keeps_seats = definition.renewal.is_some() || state.fields.contains("confirmed_warnings");
             let id = self.stored.as_ref().map(|package| package.id);
-            let saved = packages::save_package(
-                &self.organizer.page_context.context(),
-                posted.idempotency_key(),
-                id,
-                definition,
-            )
-            .await;
+            let saved =
+                packages::save_package(&self.organizer.context(), posted.idempotency_key(), id, definition)
+                    .await;
             match state.record_result(saved, first_pointer_segment)? {
                 Some(id) if keeps_seats => return Ok(redirect_to(&format!("{LIST_PATH}/{id}/renewals"))),
                 Some(_id) => return Ok(redirect_to(LIST_PATH)),
@@ -248,7 +243,7 @@ impl PackageForm {
         let Some(package) = changed else { return Ok(Vec::new()) };
         let gains_date = !dates(definition).is_subset(&dates(&package.definition));
         let localizer = &self.organizer.localizer;
-        let replica = &self.organizer.page_context.app.replica;
+        let replica = &self.organizer.app.replica;
         let level = office_level(replica, OfficeId::for_venue(package.id.partition()));
         let offer = read_ledger(replica, |ledger| {
             ledger.changed_package_offer(level, package, definition.clone(), localizer.now_ms())
@@ -428,7 +423,7 @@ impl PackageForm {
         let action = stored
             .map_or_else(|| format!("{LIST_PATH}/new"), |package| format!("{LIST_PATH}/{}", package.id));
         PackageFormPage {
-            frame: self.organizer.page_context.layout(NavItem::Organize),
+            frame: self.organizer.layout(NavItem::Organize),
             trail: Vec::new(),
             heading: stored
                 .map_or_else(|| localizer.t("season-new"), |package| package.definition.name.clone()),

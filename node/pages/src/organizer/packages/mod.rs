@@ -18,7 +18,7 @@ use marquee_state::catalog::entity::Venue;
 use super::access::OrganizerContext;
 use super::forms::form::FieldOption;
 use crate::selling::packages::{describe_kind, describe_saving, sale_notice};
-use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
+use crate::web::visit::{NavItem, PageLayout, ok_within_timeout};
 
 const LIST_PATH: &str = "/organizer/packages";
 
@@ -42,9 +42,8 @@ struct PackageRow {
     sold: String,
 }
 
-pub(super) async fn list_packages(page_context: PageContext) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+pub(super) async fn list_packages(organizer: OrganizerContext) -> Result<Response, Problem> {
+    let context = organizer.context();
     let venues = played_venues(&organizer);
     let mut queries = Vec::new();
     for venue in &venues {
@@ -52,7 +51,7 @@ pub(super) async fn list_packages(page_context: PageContext) -> Result<Response,
     }
     let answers = join_all(queries).await;
     let mut page = PackageListPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         venues: Vec::new(),
         unavailable: Vec::new(),
         rows: Vec::new(),
@@ -64,13 +63,13 @@ pub(super) async fn list_packages(page_context: PageContext) -> Result<Response,
             answer.iter().flatten().filter(|offer| offer.package.seller == organizer.grant.organization);
         page.rows.extend(own.rev().map(|offer| package_row(&organizer, venue, offer)));
     }
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Returns the member's venues at which the organization has performances.
 fn played_venues(organizer: &OrganizerContext) -> Vec<Arc<Venue>> {
     let seller = organizer.grant.organization;
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let covered = catalog
         .venues_played_by(seller)
         .filter(|id| organizer.grant.covers(seller.owner(), Some(id.partition())));
@@ -80,7 +79,7 @@ fn played_venues(organizer: &OrganizerContext) -> Vec<Arc<Venue>> {
 /// Returns the package's next performance, or else any of its past ones.
 fn sample_performance(organizer: &OrganizerContext, offer: &PackageOffer) -> Option<PerformanceDetails> {
     let mut ids = offer.dates.iter().chain(&offer.package.definition.performances);
-    ids.find_map(|id| organizer.page_context.app.selling.performance_details_or_draft(*id))
+    ids.find_map(|id| organizer.app.selling.performance_details_or_draft(*id))
 }
 
 fn package_row(organizer: &OrganizerContext, venue: &Venue, offer: &PackageOffer) -> PackageRow {

@@ -61,12 +61,11 @@ struct AddedDateRow {
 }
 
 pub(crate) async fn show_renewals(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PackageId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let mut list = SubscriberList::load(&organizer, id).await?;
     let is_public = packages::public_package(context.node(), id).await.is_ok();
     let Some(date) = sample_performance(&organizer, &list.offer) else { return Ok(redirect_to(LIST_PATH)) };
@@ -97,8 +96,8 @@ pub(crate) async fn show_renewals(
         (package.invites, "invited"),
     ];
     let stage = stages.into_iter().find_map(|(applies, stage)| applies.then_some(stage)).unwrap_or("ready");
-    organizer.page_context.render(&SubscribersPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&SubscribersPage {
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::new(format!("{LIST_PATH}/{id}"), &package.definition.name)],
         path: format!("{LIST_PATH}/{id}"),
         request: random_token(),
@@ -173,11 +172,10 @@ pub(crate) async fn submit_action(
 }
 
 pub(crate) async fn show_import(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PackageId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    packages::managed_package(&organizer.page_context.context(), id).await?;
+    packages::managed_package(&organizer.context(), id).await?;
     let api = format!("/v1/packages/{id}/subscriber-imports");
     let mut page =
         SheetImportPage::new(&organizer, "subscriber-import", api, subscribers::FIELD_NAMES, ROWS_MAX);
@@ -185,7 +183,7 @@ pub(crate) async fn show_import(
         format!("{LIST_PATH}/{id}/renewals"),
         organizer.localizer.t("season-subscribers"),
     ));
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 fn added_date_rows(row: &Subscriber) -> Vec<AddedDateRow> {

@@ -25,7 +25,6 @@ use crate::organizer::forms::form::FormValues;
 use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Spreadsheet};
 use crate::selling::packages::renewal::name_of_status;
 use crate::selling::performance_text::describe_performance;
-use crate::web::visit::PageContext;
 
 const SUBSCRIBERS: Spreadsheet = Spreadsheet {
     name: "subscribers",
@@ -74,11 +73,10 @@ pub(super) struct Subscriber {
 
 /// Downloads the subscribers that match the page's filters.
 pub(crate) async fn export(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PackageId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut list = SubscriberList::load(&organizer, id).await?;
     list.filter(&FormValues::from_query(&uri));
     if !list.update_contacts(&organizer).await.is_empty() {
@@ -105,7 +103,7 @@ pub(crate) async fn export(
 
 impl SubscriberList {
     pub(super) async fn load(organizer: &OrganizerContext, id: PackageId) -> Result<Self, Problem> {
-        let context = organizer.page_context.context();
+        let context = organizer.context();
         let subscriptions = packages::list_subscriptions(&context, id).await?;
         let renewals = packages::list_renewals(&context, id).await?;
         let offer = packages::managed_package(&context, id).await?;
@@ -186,7 +184,7 @@ impl SubscriberList {
 
     /// Adds the newer details that other orders and renewals of the same e-mail addresses have at this venue.
     pub(super) async fn update_contacts(&mut self, organizer: &OrganizerContext) -> Gaps {
-        let replica = &organizer.page_context.app.replica;
+        let replica = &organizer.app.replica;
         let selection = Selection::new(Some(self.offer.package.seller), [self.offer.package.id.partition()]);
         let mut rows: Vec<_> =
             self.subscribers.iter_mut().filter(|row| !row.buyer.email.is_empty()).collect();

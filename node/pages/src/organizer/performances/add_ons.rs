@@ -23,7 +23,7 @@ impl AddOnTable {
         organizer: &OrganizerContext,
         scope: RevenueScope,
     ) -> Result<(Self, Gaps), Problem> {
-        let (counts, gaps) = organizer.page_context.app.selling.add_on_counts(scope).await?;
+        let (counts, gaps) = organizer.app.selling.add_on_counts(scope).await?;
         let localizer = &organizer.localizer;
         let shows_stock = counts.values().any(|count| count.remaining.is_some());
         let rows = counts.into_iter().map(|(name, count)| AddOnRow {

@@ -16,7 +16,7 @@ use serde::Deserialize;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/announcing.html")]
@@ -75,55 +75,45 @@ pub(in crate::organizer) struct SentFlagQuery {
 
 /// Shows the form and the previous announcements.
 pub(in crate::organizer) async fn show_announcements(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     Query(SentFlagQuery { done }): Query<SentFlagQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    organizer_messages::require_email_enabled(&organizer.page_context.app)?;
+    organizer_messages::require_email_enabled(&organizer.app)?;
     let details = organizer.load_performance(id)?;
     // Without a default, the organizer has to enter a reply-to e-mail address.
-    let reply_to = organizer_messages::default_reply_to(&organizer.page_context.context(), details.event.id)
+    let reply_to = organizer_messages::default_reply_to(&organizer.context(), details.event.id)
         .map(|email| email.to_string());
     let form =
         AnnouncementDraftForm { reply_to: reply_to.unwrap_or_default(), ..AnnouncementDraftForm::default() };
-    organizer
-        .page_context
-        .render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&organizer, &details, form)? })
+    organizer.render(&AnnouncementPage { is_sent: done.is_some(), ..build_page(&organizer, &details, form)? })
 }
 
 /// Shows the preview, or sends the announcement once it is confirmed.
 pub(in crate::organizer) async fn submit_announcement(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<AnnouncementDraftForm>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
     let secret = posted.derive_token().0;
     let form = posted.form;
     if form.step == "change" {
-        return organizer.page_context.render(&build_page(&organizer, &details, form)?);
+        return organizer.render(&build_page(&organizer, &details, form)?);
     }
     match preview_or_send(&organizer, id, &form, secret).await {
         Ok(None) => Ok(redirect_to(&format!("/organizer/performances/{id}/announcements?done=yes"))),
         Ok(Some((text, recipients))) => {
-            let subject = organizer.page_context.texts().with(
-                "letter-announcement",
-                "title",
-                &details.event.facts.title,
-            );
+            let subject = organizer.texts().with("letter-announcement", "title", &details.event.facts.title);
             let lines = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect();
             let preview = Some(AnnouncementPreview { subject, lines, recipients, request: random_token() });
-            organizer
-                .page_context
-                .render(&AnnouncementPage { preview, ..build_page(&organizer, &details, form)? })
+            organizer.render(&AnnouncementPage { preview, ..build_page(&organizer, &details, form)? })
         }
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let view = Some(ProblemView::new(&problem));
             let page = AnnouncementPage { problem: view, ..build_page(&organizer, &details, form)? };
-            organizer.page_context.render_with_status(problem.status(), &page)
+            organizer.render_with_status(problem.status(), &page)
         }
     }
 }
@@ -135,7 +125,7 @@ async fn preview_or_send(
     form: &AnnouncementDraftForm,
     secret: u128,
 ) -> Result<Option<(String, usize)>, Problem> {
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let announcement = AnnouncementForm {
         text: form.text.clone(),
         reply_to: Some(form.reply_to.clone()),
@@ -158,14 +148,14 @@ fn build_page(
 ) -> Result<AnnouncementPage, Problem> {
     let id = details.performance.id;
     let when = organizer.localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    let written = organizer_messages::list_announcements(&organizer.page_context.context(), id)?;
+    let written = organizer_messages::list_announcements(&organizer.context(), id)?;
     let written = written.into_iter().map(|announcement| PastAnnouncement {
         text: announcement.announced.text,
         at: organizer.localizer.format_time(announcement.at_ms, &details.zone),
         recipients: announcement.recipients,
     });
     Ok(AnnouncementPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(&organizer.localizer, details, &when),
         lead: format!("{}, {}", details.event.facts.title, when.text),
         here: format!("/organizer/performances/{id}"),

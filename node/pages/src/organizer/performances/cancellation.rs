@@ -18,7 +18,7 @@ use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, fir
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::{Breadcrumb, format_amounts};
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/calling_off.html")]
@@ -41,16 +41,15 @@ struct CancelPerformancePage {
 
 /// Shows the affected orders, tickets and amounts.
 pub(in crate::organizer) async fn preview_cancellation(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let showing = organizer.load_performance(id)?;
     if !is_still_scheduled(&showing) {
         return Ok(redirect_to(&format!("/organizer/performances/{id}")));
     }
     let filled = FormState::from_fields(version_field(&showing));
-    organizer.page_context.render(&build_page(&organizer, &showing, &filled).await?)
+    organizer.render(&build_page(&organizer, &showing, &filled).await?)
 }
 
 fn version_field(showing: &PerformanceDetails) -> FormValues {
@@ -65,11 +64,10 @@ pub(in crate::organizer) fn is_still_scheduled(showing: &PerformanceDetails) -> 
 
 /// Cancels the performance.
 pub(in crate::organizer) async fn cancel_performance(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
     let (version, reason) = (filled.version(), filled.fields.get("reason"));
     let action = Action::CancelPerformance { performance: id, version, reason };
@@ -93,17 +91,15 @@ async fn build_page(
     let localizer = &organizer.localizer;
     let performance = &showing.performance;
     let event = &showing.event;
-    let takings = organizer.page_context.app.selling.uncached_revenue(performance.id).await?;
+    let takings = organizer.app.selling.uncached_revenue(performance.id).await?;
     let counts = organizer
-        .page_context
         .app
         .selling
         .ledger_performance(performance.id)?
         .map(|sold| SeatStatusCounts::from_performance(&sold));
     let held = counts.map_or(0, |counts| counts.held);
-    let unpaid_baskets = read_ledger(&organizer.page_context.app.replica, |ledger| {
-        ledger.count_unpaid_baskets(performance.id)
-    })?;
+    let unpaid_baskets =
+        read_ledger(&organizer.app.replica, |ledger| ledger.count_unpaid_baskets(performance.id))?;
     let here = format!("/organizer/performances/{}", performance.id);
     let when = localizer.format_time(performance.schedule.starts_at_ms, &showing.zone);
     let reason = Field::with_kind("textarea", "reason", localizer.t("org-reason"))
@@ -114,7 +110,7 @@ async fn build_page(
     let groups = vec![FieldGroup::new(String::new(), vec![reason])];
     let form = FormView::new(localizer, format!("{here}/cancellation"), groups, filled);
     Ok(CancelPerformancePage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, showing, &when),
         lead: format!("{}, {}", event.facts.title, when.text),
         orders_href: format!("{here}/orders"),

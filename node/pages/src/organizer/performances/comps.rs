@@ -19,7 +19,7 @@ use crate::organizer::forms::form::{
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// Maximum number of seat numbers that are read from the form.
 const MAX_NAMED_SEATS: usize = 200;
@@ -36,42 +36,31 @@ struct CompsPage {
 
 /// Shows the form for issuing complimentary tickets.
 pub(in crate::organizer) async fn show_comp_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
-    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
+    let hall = organizer.app.selling.seat_map(&details.performance)?;
     let filled = FormState::from_fields(FormValues::from_pairs([("quantity", "2")]));
-    organizer.page_context.render(&build_page(&organizer, &details, &hall, &filled))
+    organizer.render(&build_page(&organizer, &details, &hall, &filled))
 }
 
 /// Books the tickets and redirects to their order.
 pub(in crate::organizer) async fn submit_comps(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
-    let hall = organizer.page_context.app.selling.seat_map(&details.performance)?;
+    let hall = organizer.app.selling.seat_map(&details.performance)?;
     let mut filled = FormState::from_submission(&posted);
     if let Some(body) = parse_selection(&organizer, &hall, &mut filled) {
         let issued = async {
-            let selection = exchanges::parse_selection(&organizer.page_context.app, id, &body.to_string())?;
+            let selection = exchanges::parse_selection(&organizer.app, id, &body.to_string())?;
             let [email, name, reason] = ["email", "name", "reason"].map(|name| posted.form.get(name));
             let (key, secret) = (posted.idempotency_key(), posted.derive_token());
             let recipient = Contact::new(Some(email), Some(name));
-            use_cases::issue_comps(
-                &organizer.page_context.context(),
-                key,
-                secret,
-                id,
-                selection,
-                recipient,
-                &reason,
-            )
-            .await
+            use_cases::issue_comps(&organizer.context(), key, secret, id, selection, recipient, &reason).await
         };
         let field_of = |pointer: &str| match first_pointer_segment(pointer).as_str() {
             "best_available" | "areas" => "quantity".to_owned(),
@@ -170,7 +159,7 @@ fn build_page(
     );
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     CompsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, details, &when),
         heading: localizer.t("comps-title"),
         problem: filled.problem_view(),

@@ -38,7 +38,7 @@ impl SelectedHall {
         id: HallId,
         version: Option<u32>,
     ) -> Option<Self> {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let hall = Arc::clone(catalog.hall(id)?);
         let version = version.filter(|version| hall.map_summary(*version).is_some());
         Some(Self {
@@ -74,7 +74,7 @@ impl SelectedHall {
 
     /// Returns the caller's halls as options.
     pub(in crate::organizer) fn dropdown_options(organizer: &OrganizerContext) -> Vec<FieldOption> {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let own = catalog.halls().filter(|hall| organizer.grant.may_schedule_in(&catalog, hall.id));
         let mut choices: Vec<FieldOption> = own
             .map(|hall| {
@@ -102,14 +102,14 @@ impl SelectedHall {
         organizer: &OrganizerContext,
         event: EventId,
     ) -> Result<TermsRequest, Problem> {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let request = TermsRequest::new(&catalog, event, self.hall.id, organizer.localizer.now_ms());
         request.map(TermsRequest::or_last_performance).ok_or_else(|| Problem::not_found("event"))
     }
 }
 
 fn may_schedule_in(organizer: &OrganizerContext, hall: HallId) -> bool {
-    organizer.grant.may_schedule_in(&organizer.page_context.app.replica.catalog_cache().read(), hall)
+    organizer.grant.may_schedule_in(&organizer.app.replica.catalog_cache().read(), hall)
 }
 
 /// Returns a new form's hall: the requested one, that of the event's last performance, or else the caller's first.
@@ -118,7 +118,7 @@ pub(in crate::organizer) fn initial_hall(
     event: EventId,
     query: &HallQuery,
 ) -> Option<SelectedHall> {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let last = catalog.event_schedule(event, 0..u64::MAX).next_back().map(|last| last.hall);
     let preferred =
         query.hall.parse::<HallId>().ok().into_iter().chain(last).find(|id| may_schedule_in(organizer, *id));

@@ -25,7 +25,7 @@ use super::reservations::{ReservationRow, reservation_rows};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::books::balances::balances_path;
 use crate::organizer::view_models::{Badge, Breadcrumb, OccupancyBar, format_amounts, performance_badge};
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 /// Timeout for computing the performance's revenue.
 const REVENUE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
@@ -108,13 +108,12 @@ pub(in crate::organizer) struct LiveSalesQuery {
 
 /// Shows the live sales of a performance.
 pub(in crate::organizer) async fn show_live_sales(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     Query(LiveSalesQuery { done }): Query<LiveSalesQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let showing = organizer.load_performance(id)?;
-    let app = organizer.page_context.app.clone();
+    let app = organizer.app.clone();
     let now_ms = organizer.localizer.now_ms();
     // Reading a stadium's seats takes milliseconds, so use a blocking thread.
     let read = move || -> Result<_, Failure> {
@@ -125,20 +124,18 @@ pub(in crate::organizer) async fn show_live_sales(
     let read = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?;
     let (seats, minutes) = read?;
     let seats = seats.ok_or_else(|| Problem::not_found("performance"))?;
-    let takings =
-        organizer.page_context.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
+    let takings = organizer.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
     let (add_ons, gaps) = AddOnTable::load(&organizer, RevenueScope::Performance(id)).await?;
     let reservations = reservation_rows(&organizer, &showing)?;
     let cancelled = RefundProgressView::load(&organizer, &showing, takings.as_deref()).await?;
     let page = build_page(&organizer, &showing, &seats, &minutes, takings.as_deref(), reservations, &done);
-    let waitlist =
-        organizer.page_context.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
+    let waitlist = organizer.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
     let waiting_parties = showing
         .event
         .facts
         .waitlist_offers
         .then(|| organizer.localizer.format_number(waitlist.waiting.into()));
-    organizer.page_context.render(&LiveSalesPage { cancelled, waiting_parties, add_ons, gaps, ..page })
+    organizer.render(&LiveSalesPage { cancelled, waiting_parties, add_ons, gaps, ..page })
 }
 
 fn build_page(
@@ -161,7 +158,7 @@ fn build_page(
     let until = localizer.format_time(schedule.on_sale_until_ms, &showing.zone);
     let is_scheduled = performance.status == PerformanceStatus::Scheduled;
     LiveSalesPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
@@ -170,7 +167,7 @@ fn build_page(
         event_href: format!("/organizer/events/{}", event.id),
         public_href: preview_path(event).unwrap_or_else(|| {
             if schedule.is_planned() {
-                event_path(&organizer.page_context.app.replica.catalog_cache().read(), event)
+                event_path(&organizer.app.replica.catalog_cache().read(), event)
             } else {
                 format!("/performances/{}", performance.id)
             }
@@ -179,13 +176,7 @@ fn build_page(
         balances_href: format!("{}?performance={}", balances_path(performance.venue), performance.id),
         title: event.facts.title.clone(),
         place: if hall.is_empty() { venue } else { format!("{hall}, {venue}") },
-        status: performance_badge(
-            &organizer.page_context.app,
-            localizer,
-            performance,
-            Some(counts),
-            event.is_draft(),
-        ),
+        status: performance_badge(&organizer.app, localizer, performance, Some(counts), event.is_draft()),
         on_sale: if schedule.is_planned() {
             localizer.t("org-status-not-yet")
         } else {
@@ -240,7 +231,7 @@ impl RefundProgressView {
             return Ok(None);
         }
         let localizer = &organizer.localizer;
-        let app = organizer.page_context.app.clone();
+        let app = organizer.app.clone();
         let id = performance.id;
         // The totals count a refund for the order that has the payment, which may be for another performance.
         let counted = tokio::task::spawn_blocking(move || app.selling.count_unpaid_refunds(id));

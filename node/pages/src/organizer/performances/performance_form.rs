@@ -27,7 +27,7 @@ use crate::organizer::localizer::Localizer;
 use crate::organizer::prices::terms_editor::performance_input::{self, EnteredTerms, field_for_pointer};
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{EmptyForm, NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/offer.html")]
@@ -51,43 +51,31 @@ struct PerformanceFormPage {
 
 /// Shows the form for a new performance.
 pub(in crate::organizer) async fn show_new_performance(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     Query(query): Query<HallQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let Some(hall) = initial_hall(&organizer, id, &query) else {
-        return organizer.page_context.render(&build_new_page(
-            &organizer,
-            &event,
-            None,
-            &FormState::default(),
-        ));
+        return organizer.render(&build_new_page(&organizer, &event, None, &FormState::default()));
     };
     let mut state = hall.blank_form();
     let terms = read_form(&organizer, &hall, hall.new_request(&organizer, id)?, None, &mut state);
-    organizer.page_context.render(&build_new_page(&organizer, &event, Some(&*terms), &state.without_errors()))
+    organizer.render(&build_new_page(&organizer, &event, Some(&*terms), &state.without_errors()))
 }
 
 /// Creates a performance and puts it on sale.
 pub(in crate::organizer) async fn create_performance(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let hall = SelectedHall::from_form(&organizer, &posted.form)?;
     let mut state = FormState::from_submission(&posted);
     let terms = read_form(&organizer, &hall, hall.new_request(&organizer, id)?, None, &mut state);
     if performance_input::is_refresh(&state.fields) {
-        return organizer.page_context.render(&build_new_page(
-            &organizer,
-            &event,
-            Some(&*terms),
-            &state.without_errors(),
-        ));
+        return organizer.render(&build_new_page(&organizer, &event, Some(&*terms), &state.without_errors()));
     }
     if let Some(offer) = terms.confirmed_new_offer(&organizer, &mut state) {
         let key = state.fields.get_non_empty("key");
@@ -98,7 +86,7 @@ pub(in crate::organizer) async fn create_performance(
             .write_with_terms(posted.idempotency_key(), action, terms.editor.resolved.extension())
             .await;
         if let Some(outcome) = state.record_result(result, field_for_pointer)? {
-            move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
+            move_first_terms_to_event(&organizer.context(), id, Some(hall.hall.id)).await;
             if let Outcome::Created(created) = &outcome
                 && let [CreatedEntity::Performance(id)] = created.as_slice()
             {
@@ -112,22 +100,20 @@ pub(in crate::organizer) async fn create_performance(
 
 /// Shows the form for editing a performance's times and terms.
 pub(in crate::organizer) async fn show_edit_performance(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
     let (terms, state) = stored_form(&organizer, &details)?;
-    organizer.page_context.render(&build_edit_page(&organizer, &details, &terms, &state)?)
+    organizer.render(&build_edit_page(&organizer, &details, &terms, &state)?)
 }
 
 /// Updates a performance's times, terms and standing capacity.
 pub(in crate::organizer) async fn update_performance(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
     let (performance, mut state) = (&details.performance, FormState::from_submission(&posted));
     let stored = stored_form(&organizer, &details)?.1.fields;
@@ -142,14 +128,9 @@ pub(in crate::organizer) async fn update_performance(
     let (hall, request) = existing_request(&organizer, &details, map_version)?;
     let terms = read_form(&organizer, &hall, request, Some(performance.schedule), &mut state);
     if performance_input::is_refresh(&state.fields) {
-        return organizer.page_context.render(&build_edit_page(
-            &organizer,
-            &details,
-            &terms,
-            &state.without_errors(),
-        )?);
+        return organizer.render(&build_edit_page(&organizer, &details, &terms, &state.without_errors())?);
     }
-    let current = organizer.page_context.app.replica.catalog_cache().read().current_terms(performance);
+    let current = organizer.app.replica.catalog_cache().read().current_terms(performance);
     if let Some(mut offer) = terms.confirmed_offer(&organizer.localizer, &current, &mut state) {
         let version = state.version();
         // With another version, the update is either refused or a repetition.
@@ -177,11 +158,10 @@ pub(in crate::organizer) async fn update_performance(
 
 /// Deletes a performance that never had an order.
 pub(in crate::organizer) async fn delete_performance(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
     let action = Action::DeletePerformance { performance: id, version: None };
     organizer.writer.write(posted.idempotency_key(), action).await?;
@@ -203,7 +183,7 @@ pub(in crate::organizer) fn parse_schedule(
         on_sale_until: fields.get_non_empty("on_sale_until"),
     };
     let from_ms = current.map_or(now_ms, |current| current.default_sale_start_ms());
-    let ends_before = organizer.page_context.app.settings().cluster.selling.sale_ends_before;
+    let ends_before = organizer.app.settings().cluster.selling.sale_ends_before;
     let schedule = times.to_schedule(zone, from_ms, ends_before, &mut faults);
     if let Some(schedule) = &schedule {
         strict_times::check(schedule, current.map(|current| current.starts_at_ms), now_ms, &mut faults);
@@ -268,7 +248,7 @@ fn build_new_page(
         form.with_submit_label(localizer.t("org-performance-make")).with_cancel_link(here.clone())
     });
     PerformanceFormPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer), Breadcrumb::new(here, event.facts.title.clone())],
         heading: localizer.t("org-performance-new"),
         lead: event.facts.title.clone(),
@@ -287,8 +267,7 @@ fn existing_request(
     details: &PerformanceDetails,
     version: Option<u32>,
 ) -> Result<(SelectedHall, TermsRequest), Problem> {
-    let (performance, catalog) =
-        (&details.performance, organizer.page_context.app.replica.catalog_cache().read());
+    let (performance, catalog) = (&details.performance, organizer.app.replica.catalog_cache().read());
     let hall =
         SelectedHall::load(organizer, performance.hall, version.or(Some(performance.seat_map_version)));
     let (hall, request) = hall
@@ -315,7 +294,7 @@ fn stored_form(
         fields.push(name, at_ms.map(|at_ms| format_local_minute(at_ms, &details.zone)).unwrap_or_default());
     }
     // The default end stays empty, so that it follows a changed start.
-    let ends_before = organizer.page_context.app.settings().cluster.selling.sale_ends_before;
+    let ends_before = organizer.app.settings().cluster.selling.sale_ends_before;
     if schedule.starts_at_ms.checked_sub(schedule.on_sale_until_ms).map(u128::from)
         == Some(ends_before.as_millis())
     {
@@ -338,11 +317,11 @@ fn stored_form(
 }
 
 fn is_standalone(organizer: &OrganizerContext, id: PerformanceId) -> bool {
-    organizer.page_context.app.replica.catalog_cache().read().performance_extension(id).inheritance.is_none()
+    organizer.app.replica.catalog_cache().read().performance_extension(id).inheritance.is_none()
 }
 
 fn has_orders(organizer: &OrganizerContext, id: PerformanceId) -> Result<bool, Problem> {
-    Ok(organizer.page_context.app.selling.ledger_performance(id)?.is_some_and(|sold| sold.has_orders))
+    Ok(organizer.app.selling.ledger_performance(id)?.is_some_and(|sold| sold.has_orders))
 }
 
 fn build_edit_page(
@@ -387,9 +366,9 @@ fn build_edit_page(
         form = form.with_hidden_field("seat_map_version", current.to_string());
     }
     let when = localizer.format_time(performance.schedule.starts_at_ms, &details.zone);
-    let is_removable = organizer.page_context.app.selling.is_performance_deletable(performance.id)?;
+    let is_removable = organizer.app.selling.is_performance_deletable(performance.id)?;
     Ok(PerformanceFormPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, details, &when),
         heading: localizer.t("org-performance-edit"),
         lead: format!("{}, {}", details.event.facts.title, when.text),

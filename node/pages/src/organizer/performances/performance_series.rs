@@ -32,7 +32,7 @@ use crate::organizer::prices::terms_editor::performance_input::{
 };
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// The number of overlapping performances that the error names.
 const LISTED_OVERLAPS_MAX: usize = 5;
@@ -95,14 +95,13 @@ struct Series {
 
 /// Shows the series form.
 pub(in crate::organizer) async fn show_series_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     Query(query): Query<HallQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let Some(hall) = initial_hall(&organizer, id, &query) else {
-        return organizer.page_context.render(&build_page(&organizer, &event, None, &FormState::default()));
+        return organizer.render(&build_page(&organizer, &event, None, &FormState::default()));
     };
     let mut state = hall.blank_form();
     state.fields.push("sale_ends_before", "0");
@@ -113,16 +112,15 @@ pub(in crate::organizer) async fn show_series_form(
         &hall.venue.facts.country,
         &mut state,
     );
-    organizer.page_context.render(&build_page(&organizer, &event, Some(&*terms), &state.without_errors()))
+    organizer.render(&build_page(&organizer, &event, Some(&*terms), &state.without_errors()))
 }
 
 /// Shows the preview, or creates the performances once it is confirmed.
 pub(in crate::organizer) async fn preview_or_create_series(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let event = organizer.load_event(id)?;
     let hall = SelectedHall::from_form(&organizer, &posted.form)?;
     let (mut state, country) = (FormState::from_submission(&posted), &hall.venue.facts.country);
@@ -137,7 +135,7 @@ pub(in crate::organizer) async fn preview_or_create_series(
     );
     let page = |state: &FormState| build_page(&organizer, &event, Some(&*terms), state);
     if performance_input::is_refresh(&state.fields) {
-        return organizer.page_context.render(&page(&state.without_errors()));
+        return organizer.render(&page(&state.without_errors()));
     }
     let Some(series) = resolve_series(&organizer, &terms, schedules, &mut state) else {
         return organizer.show_rejected_form(&state, &page(&state));
@@ -156,7 +154,7 @@ pub(in crate::organizer) async fn preview_or_create_series(
             return organizer.show_rejected_form(&state, &page(&state));
         }
         let preview = Some(build_preview(&organizer, &hall, &state.fields, &series, &slots));
-        return organizer.page_context.render(&SeriesPage { preview, ..page(&state) });
+        return organizer.render(&SeriesPage { preview, ..page(&state) });
     };
     let mut created = Vec::new();
     let result =
@@ -165,7 +163,7 @@ pub(in crate::organizer) async fn preview_or_create_series(
         let interrupted = created.len();
         return organizer.show_rejected_form(&state, &SeriesPage { interrupted, ..page(&state) });
     }
-    move_first_terms_to_event(&organizer.page_context.context(), id, Some(hall.hall.id)).await;
+    move_first_terms_to_event(&organizer.context(), id, Some(hall.hall.id)).await;
     Ok(redirect_to(&format!("/organizer/events/{id}?made={count}")))
 }
 
@@ -268,7 +266,7 @@ fn resolve_series(
     state: &mut FormState,
 ) -> Option<Series> {
     terms.to_offer(&terms.editor.resolved, &mut state.faulty)?;
-    let (localizer, app) = (&organizer.localizer, &organizer.page_context.app);
+    let (localizer, app) = (&organizer.localizer, &organizer.app);
     let (catalog, settings) = (app.replica.catalog_cache().read(), app.settings());
     let (resolver, mut request) = (Resolver::new(&catalog, &settings.cluster.selling), terms.request.clone());
     let (mut series, mut variants, mut warnings) = (Series::default(), BTreeMap::new(), Vec::new());
@@ -412,7 +410,7 @@ fn build_page(
         form.with_submit_label(localizer.t("org-series-preview")).with_cancel_link(here.clone())
     });
     SeriesPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer), Breadcrumb::new(here, event.facts.title.clone())],
         heading: localizer.t("org-series-new"),
         lead: event.facts.title.clone(),

@@ -31,7 +31,7 @@ use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, fir
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/rescheduling.html")]
@@ -74,11 +74,10 @@ struct AffectedOrders {
 
 /// Shows the rescheduling form, or the review step if the query has `review`.
 pub(in crate::organizer) async fn show_reschedule_form(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
     if !is_still_scheduled(&details) {
         return Ok(redirect_to(&format!("/organizer/performances/{id}")));
@@ -97,7 +96,7 @@ pub(in crate::organizer) async fn show_reschedule_form(
     let mut page = build_page(&organizer, &details, &filled);
     page.preview = shown;
     if filled.faulty.is_empty() {
-        organizer.page_context.render(&page)
+        organizer.render(&page)
     } else {
         organizer.show_rejected_form(&filled, &page)
     }
@@ -105,11 +104,10 @@ pub(in crate::organizer) async fn show_reschedule_form(
 
 /// Applies the reviewed start time.
 pub(in crate::organizer) async fn reschedule_performance(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
     let mut filled = FormState::from_submission(&posted);
     organizer.localizer.normalize_time_fields(&details.venue.facts.country, &mut filled.fields);
@@ -138,10 +136,7 @@ fn describe_new_terms(
     performance: &Performance,
     starts_at_ms: u64,
 ) -> Option<String> {
-    let request = TermsRequest::for_performance(
-        &organizer.page_context.app.replica.catalog_cache().read(),
-        performance,
-    )?;
+    let request = TermsRequest::for_performance(&organizer.app.replica.catalog_cache().read(), performance)?;
     let before = organizer.writer.resolve_terms(&request);
     let after = organizer.writer.resolve_terms(&request.at(starts_at_ms));
     (after.price_list != before.price_list).then(|| describe_terms(&organizer.localizer, &after))
@@ -177,7 +172,7 @@ async fn build_preview(
 ) -> Result<ReschedulePreview, Problem> {
     let localizer = &organizer.localizer;
     let performance = &details.performance;
-    let (app, id) = (organizer.page_context.app.clone(), performance.id);
+    let (app, id) = (organizer.app.clone(), performance.id);
     let read = move || -> Result<AffectedOrders, Failure> {
         let mut affected = AffectedOrders::default();
         let snapshot = app.replica.snapshot()?;
@@ -198,7 +193,7 @@ async fn build_preview(
     let at = |at_ms: u64| localizer.format_time(at_ms, &details.zone);
     let (from_ms, lasts_ms) = (schedule.starts_at_ms, details.event.facts.length_ms());
     let hall_is_taken = {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         catalog.find_hall_conflict(&details.hall, Some(performance.id), from_ms, from_ms + lasts_ms).is_some()
     };
     Ok(ReschedulePreview {
@@ -270,7 +265,7 @@ fn build_page(
     ));
     let form = FormView::new(localizer, format!("{here}/reschedule"), vec![group], filled);
     ReschedulingPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, details, &when),
         lead: format!("{}, {}", event.facts.title, when.text),
         problem: filled.problem_view(),

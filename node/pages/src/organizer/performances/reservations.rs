@@ -20,9 +20,7 @@ pub(in crate::organizer) fn reservation_rows(
     organizer: &OrganizerContext,
     showing: &PerformanceDetails,
 ) -> Result<Vec<ReservationRow>, Problem> {
-    let open = read_ledger(&organizer.page_context.app.replica, |ledger| {
-        ledger.reservations(showing.performance.id)
-    })?;
+    let open = read_ledger(&organizer.app.replica, |ledger| ledger.reservations(showing.performance.id))?;
     let rows = open.into_iter().map(|(id, reservation, hold)| ReservationRow {
         name: reservation.name,
         phone: reservation.phone,

@@ -60,29 +60,27 @@ type Fields = Vec<(String, String)>;
 
 /// Shows the room, or the form that schedules one.
 pub(in crate::organizer) async fn show_room(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    organizer.page_context.render(&build_page(&organizer, id)?)
+    organizer.render(&build_page(&organizer, id)?)
 }
 
 /// Applies the form that its `action` field names.
 pub(in crate::organizer) async fn change_room(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<Fields>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let fields = &posted.form;
     match apply_form(&organizer.page_context, id, fields).await {
         Ok(()) => Ok(redirect_to(&format!("/organizer/performances/{id}/waiting-room"))),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let mut page = build_page(&organizer, id)?;
-            page.problem = Some(translate_problem(organizer.page_context.texts(), &problem));
+            page.problem = Some(translate_problem(organizer.texts(), &problem));
             page.restore_input(fields);
-            organizer.page_context.render_with_status(problem.status(), &page)
+            organizer.render_with_status(problem.status(), &page)
         }
     }
 }
@@ -154,7 +152,7 @@ impl RoomPage {
 }
 
 fn build_page(organizer: &OrganizerContext, id: PerformanceId) -> Result<RoomPage, Problem> {
-    let (app, localizer) = (&organizer.page_context.app, &organizer.localizer);
+    let (app, localizer) = (&organizer.app, &organizer.localizer);
     let details = organizer.load_performance(id)?;
     let status = publish_status(&app.replica, id)?.filter(|status| status.mode == RoomMode::Scheduled);
     let status = status.as_ref();
@@ -165,7 +163,7 @@ fn build_page(organizer: &OrganizerContext, id: PerformanceId) -> Result<RoomPag
     // Without a mail server, nobody can confirm an e-mail address.
     let can_confirm = app.settings().cluster.mail.is_enabled();
     Ok(RoomPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, &details, &when),
         id: id.to_string(),
         lead: localizer.with("sale-begins", "when", &localizer.format_time(opens_at_ms, &details.zone).text),
@@ -202,7 +200,7 @@ fn other_performances(
     details: &PerformanceDetails,
     status: Option<&RoomStatus>,
 ) -> Vec<OtherPerformance> {
-    let (app, own) = (&organizer.page_context.app, &details.performance);
+    let (app, own) = (&organizer.app, &details.performance);
     let shared = status.map_or_else(Vec::new, |status| status.performances.clone());
     let mut ids = shared.clone();
     {

@@ -18,7 +18,7 @@ use marquee_state::partition::Partition;
 
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::view_models::Breadcrumb;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 50;
 /// The time after which the page is shown without the notification list.
@@ -57,13 +57,12 @@ struct PartyRow {
 }
 
 pub(in crate::organizer) async fn show_waitlist(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     pagination: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let details = organizer.load_performance(id)?;
-    let (app, localizer) = (&organizer.page_context.app, &organizer.localizer);
+    let (app, localizer) = (&organizer.app, &organizer.localizer);
     let (after, after_position) = pagination.decode_cursor::<Cursor>()?.unwrap_or_default();
     let lookup = Box::pin(load_notification_list(&organizer, &details, after_position));
     let notified = tokio::time::timeout(LOOKUP_TIMEOUT, lookup).await.ok().flatten();
@@ -96,8 +95,8 @@ pub(in crate::organizer) async fn show_waitlist(
         PartyRow { email, size: party.size, seats: seats.join(" · "), offer }
     };
     let start = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    organizer.page_context.render(&WaitlistPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&WaitlistPage {
+        frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, &details, &start),
         heading: localizer.t("org-waitlist"),
         waiting: localizer.format_number(list.waiting.into()),
@@ -113,8 +112,8 @@ async fn load_notification_list(
     details: &PerformanceDetails,
     after: u64,
 ) -> Option<NotificationList> {
-    let (replica, id) = (&organizer.page_context.app.replica, details.performance.id);
-    if organizer.page_context.app.is_confined_box_office() {
+    let (replica, id) = (&organizer.app.replica, details.performance.id);
+    if organizer.app.is_confined_box_office() {
         return None;
     }
     let (shard, query) =

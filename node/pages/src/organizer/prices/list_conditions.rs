@@ -29,7 +29,7 @@ pub(in crate::organizer) fn choice_field(
         FieldOption::new("auto", localizer.t("form-list-automatic")),
         FieldOption::new("none", localizer.t("form-list-none")),
     ];
-    for (id, list) in price_lists(&organizer.page_context.context(), seller).unwrap_or_default() {
+    for (id, list) in price_lists(&organizer.context(), seller).unwrap_or_default() {
         if venue.is_none() || list.conditions.allows_venue(venue) {
             options.push(FieldOption::new(id.to_string(), list.name.as_str()));
         }

@@ -19,7 +19,7 @@ use crate::organizer::forms::form::{FormValues, FormView};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/price_lists.html")]
@@ -54,12 +54,11 @@ struct ChangePage {
 }
 
 pub(in crate::organizer) async fn list_price_lists(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let query = FormValues::from_query(&uri);
-    let (localizer, context) = (&organizer.localizer, organizer.page_context.context());
+    let (localizer, context) = (&organizer.localizer, organizer.context());
     let lists = price_lists(&context, organizer.grant.organization)?;
     let catalog = context.replica().catalog_cache().read();
     let rows = lists.iter().map(|(id, list)| {
@@ -79,21 +78,20 @@ pub(in crate::organizer) async fn list_price_lists(
         }
     });
     let page = PriceListsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         rows: rows.collect(),
         outdated: outdated_notice(localizer, &query),
         is_saved: query.contains("saved"),
     };
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 pub(in crate::organizer) async fn preview_deletion(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PriceListId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let change = LayerChange::new(organizer.grant.organization, TermsScope::List(id), None, None);
     let list = read_layer(&context, change.organization, change.scope)?;
     let report = preview_change(&context, &change, report_page(&FormValues::from_query(&uri))).await?;
@@ -101,43 +99,40 @@ pub(in crate::organizer) async fn preview_deletion(
     let mut page = change_page(&organizer, &uri, heading, &report);
     page.form.hidden.push(("version".to_owned(), list.version.to_string()));
     page.is_deletion = true;
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 pub(in crate::organizer) async fn delete_price_list(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PriceListId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let version = posted.form.get("version").parse().ok();
     let change = LayerChange::new(organizer.grant.organization, TermsScope::List(id), version, None);
-    let report = save_change(&organizer.page_context.context(), posted.idempotency_key(), &change).await?;
+    let report = save_change(&organizer.context(), posted.idempotency_key(), &change).await?;
     Ok(redirect_to(&saved_url(routes::ORGANIZER_PRICE_LISTS.path, &report)))
 }
 
 /// Lists the performances that lack their inherited terms.
 pub(in crate::organizer) async fn show_updates(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (context, page) = (organizer.page_context.context(), report_page(&FormValues::from_query(&uri)));
+    let (context, page) = (organizer.context(), report_page(&FormValues::from_query(&uri)));
     let report =
         outdated_performances(&context, organizer.grant.organization, TermsScope::Organization, page).await?;
     let localizer = &organizer.localizer;
     let mut view = change_page(&organizer, &uri, localizer.t("lists-updates"), &report);
     view.report.summary = summarize(localizer, "lists-pending", report.pending, report.blocked)
         .unwrap_or_else(|| localizer.t("lists-up-to-date"));
-    organizer.page_context.render(&view)
+    organizer.render(&view)
 }
 
 pub(in crate::organizer) async fn resume_updates(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     _posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let context = organizer.page_context.context();
+    let context = organizer.context();
     let report = update_outdated(&context, organizer.grant.organization, TermsScope::Organization).await?;
     if report.pending + report.blocked > 0 {
         return Ok(redirect_to(routes::ORGANIZER_TERMS_UPDATES.path));
@@ -148,7 +143,7 @@ pub(in crate::organizer) async fn resume_updates(
 fn change_page(organizer: &OrganizerContext, uri: &Uri, heading: String, report: &TermsReport) -> ChangePage {
     let (localizer, overview) = (&organizer.localizer, routes::ORGANIZER_PRICE_LISTS.path);
     ChangePage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(overview, localizer.t("staff-price-lists")),

@@ -64,7 +64,7 @@ pub(in crate::organizer) async fn show_rules(
     if editor.resolved.differs_from(&form.current) {
         page.notices.push(form.organizer.localizer.t("rules-outdated"));
     }
-    form.organizer.page_context.render(&page)
+    form.organizer.render(&page)
 }
 
 /// Saves the rules, or previews them (button `preview`). With `copy`, it continues with a bulk edit of the event's
@@ -79,7 +79,7 @@ pub(in crate::organizer) async fn submit_rules(
     let parsed = form.parse(&mut state);
     if state.fields.contains("table") {
         let editor = parsed.map_or_else(|| form.stored_editor(form.shown_basis(&state)), |parsed| parsed.0);
-        return organizer.page_context.render(&form.page(&editor, &state.without_errors()));
+        return organizer.render(&form.page(&editor, &state.without_errors()));
     }
     let Some((editor, basis, offer)) = parsed else { return form.reject(state) };
     let is_confirmed = state.confirm_warnings(form.warnings(&editor, basis));
@@ -91,7 +91,7 @@ pub(in crate::organizer) async fn submit_rules(
         let mut page = form.page(&editor, &state);
         page.is_preview = true;
         return if wants_preview {
-            organizer.page_context.render(&page)
+            organizer.render(&page)
         } else {
             organizer.show_rejected_form(&state, &page)
         };
@@ -152,14 +152,7 @@ impl RulesCopy {
 
     /// Returns the quantities of the source's tiers and add-ons.
     pub(in crate::organizer) fn limits(&self, organizer: &OrganizerContext) -> QuantityLimits {
-        organizer
-            .page_context
-            .app
-            .replica
-            .catalog_cache()
-            .read()
-            .quantity_limits(self.source.performance.id)
-            .clone()
+        organizer.app.replica.catalog_cache().read().quantity_limits(self.source.performance.id).clone()
     }
 
     /// Returns the copied rules with their quantities. Skips a target whose currency does not match their amounts.
@@ -187,10 +180,9 @@ impl RulesCopy {
 }
 
 impl RulesForm {
-    async fn load(page_context: PageContext, id: PerformanceId) -> Result<Box<Self>, Problem> {
-        let organizer = OrganizerContext::authorize(page_context)?;
-        let stock = organizer.page_context.app.selling.stock(id).await?;
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    async fn load(organizer: OrganizerContext, id: PerformanceId) -> Result<Box<Self>, Problem> {
+        let stock = organizer.app.selling.stock(id).await?;
+        let catalog = organizer.app.replica.catalog_cache().read();
         let details = organizer.load_performance(id)?;
         let request = TermsRequest::for_performance(&catalog, &details.performance)
             .ok_or_else(|| Problem::not_found("performance"))?;
@@ -332,7 +324,7 @@ impl RulesForm {
         page.form.back = here;
         page.trail = Breadcrumb::performance_trail(localizer, details, &when);
         page.lead = format!("{}, {}", details.event.facts.title, when.text);
-        page.bank_account = Some(match organizer.page_context.app.selling.bank_details(performance.id) {
+        page.bank_account = Some(match organizer.app.selling.bank_details(performance.id) {
             Some(bank) => localizer.with("bank-transfer-iban", "iban", &bank.iban.to_string()),
             None => localizer.t("bank-transfer-no-iban"),
         });
@@ -356,7 +348,7 @@ fn bulk_edit_path(details: &PerformanceDetails, changes: &PartialTerms) -> Strin
 }
 
 fn has_other_upcoming(organizer: &OrganizerContext, details: &PerformanceDetails) -> bool {
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let mut upcoming =
         catalog.run_schedule(details.event.id, details.venue.id, organizer.localizer.now_ms()..u64::MAX);
     upcoming.any(|other| other.id != details.performance.id)

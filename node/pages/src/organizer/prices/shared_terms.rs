@@ -55,7 +55,7 @@ pub(in crate::organizer) async fn show_terms(
         form.current.note_differences(&editor, &mut page.form);
     }
     page.is_read_only = !is_within_reach(&form.organizer, form.scope, &form.initial);
-    form.organizer.page_context.render(&page)
+    form.organizer.render(&page)
 }
 
 /// Saves the terms, or previews them (buttons `preview` and `after`).
@@ -76,7 +76,7 @@ pub(in crate::organizer) async fn submit_terms(
     if state.fields.contains("table") {
         let layer = parsed.and_then(|(change, _names)| change.layer);
         let editor = form.editor(layer.as_deref().unwrap_or(&form.initial));
-        return organizer.page_context.render(&form.page(&editor, &state.without_errors()));
+        return organizer.render(&form.page(&editor, &state.without_errors()));
     }
     let Some((change, names)) = parsed else { return form.reject(state) };
     let field_of = |pointer: &str| names.for_pointer(pointer);
@@ -116,7 +116,7 @@ pub(in crate::organizer) async fn submit_terms(
             page.includes_exceptions = includes_exceptions;
             page.is_preview = true;
             return if is_confirmed || wants_preview {
-                organizer.page_context.render(&page)
+                organizer.render(&page)
             } else {
                 organizer.show_rejected_form(&state, &page)
             };
@@ -164,9 +164,8 @@ struct LayerForm {
 }
 
 impl LayerForm {
-    fn load(page_context: PageContext, uri: &Uri, key: Option<RequestKey>) -> Result<Self, Problem> {
-        let organizer = OrganizerContext::authorize(page_context)?;
-        let (context, grant) = (organizer.page_context.context(), &organizer.grant);
+    fn load(organizer: OrganizerContext, uri: &Uri, key: Option<RequestKey>) -> Result<Self, Problem> {
+        let (context, grant) = (organizer.context(), &organizer.grant);
         let segments: Vec<&str> = uri.path().split('/').skip(2).collect();
         let is_new = segments == ["price-lists", "new"];
         let scope = match segments.as_slice() {

@@ -37,7 +37,7 @@ pub(in crate::organizer) struct SameChange {
 
 impl ReportView {
     pub(in crate::organizer) fn new(organizer: &OrganizerContext, report: &TermsReport) -> Self {
-        let (localizer, selling) = (&organizer.localizer, &organizer.page_context.app.selling);
+        let (localizer, selling) = (&organizer.localizer, &organizer.app.selling);
         let mut groups: Vec<SameChange> = Vec::new();
         for affected in &report.performances {
             let id = affected.performance.id;

@@ -28,7 +28,6 @@ use super::spreadsheet::{Cell, Format, Row, Spreadsheet, build_batch, csv_respon
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::orders::order_filters::select_orders;
 use crate::organizer::orders::order_lines::{add_on_cell, amount_cells, detail_cells, extra_cells};
-use crate::web::visit::PageContext;
 
 const PERFORMANCE_BATCH_SIZE: usize = 100;
 
@@ -145,12 +144,11 @@ enum RowUnit {
 
 /// Exports the performances of an event.
 pub(in crate::organizer) async fn export_performances(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     organizer.load_event(id)?;
-    let app = organizer.page_context.app;
+    let app = organizer.app;
     let dates: Vec<_> = app.replica.catalog_cache().read().performances_of(id).cloned().collect();
     let write = move |dates: Vec<Arc<Performance>>| {
         Ok(csv_table::format_rows(&app.replica.catalog_cache().read(), &dates))
@@ -167,50 +165,35 @@ pub(in crate::organizer) async fn export_performances(
 
 /// Exports the tickets of an event, grouped by performance.
 pub(in crate::organizer) async fn export_event_tickets(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     uri: Uri,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     organizer.load_event(id)?;
-    stream_orders(
-        &organizer.page_context.app,
-        OrderSource::Event(id, None),
-        query.per,
-        Format::from_uri(&uri),
-    )
-    .await
+    stream_orders(&organizer.app, OrderSource::Event(id, None), query.per, Format::from_uri(&uri)).await
 }
 
 /// Exports the tickets of a performance.
 pub(in crate::organizer) async fn export_performance_tickets(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     uri: Uri,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     organizer.load_performance(id)?;
-    stream_orders(
-        &organizer.page_context.app,
-        OrderSource::Performance(id, None),
-        query.per,
-        Format::from_uri(&uri),
-    )
-    .await
+    stream_orders(&organizer.app, OrderSource::Performance(id, None), query.per, Format::from_uri(&uri)).await
 }
 
 /// Exports the list of the Orders tab.
 pub(in crate::organizer) async fn export_orders(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Query(params): Query<OrderListParams>,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let source = OrderSource::Seller(Box::new(select_orders(&organizer, &params)?), None);
-    stream_orders(&organizer.page_context.app, source, query.per, Format::from_uri(&uri)).await
+    stream_orders(&organizer.app, source, query.per, Format::from_uri(&uri)).await
 }
 
 async fn stream_orders(

@@ -18,7 +18,7 @@ use super::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use super::venue_reports::ReportSection;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::view_models::Breadcrumb;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 const EXPORT: Spreadsheet = Spreadsheet {
     name: "distributor",
@@ -68,11 +68,10 @@ pub(in crate::organizer) struct WeekQuery {
 }
 
 pub(in crate::organizer) async fn show_report(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     Query(query): Query<WeekQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?.facts.name.clone();
     let report = load(&organizer, id, &query).await?;
     let localizer = &organizer.localizer;
@@ -96,8 +95,8 @@ pub(in crate::organizer) async fn show_report(
         }
     };
     let path = format!("/organizer/venues/{id}");
-    organizer.page_context.render(&DistributorPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&DistributorPage {
+        frame: organizer.layout(NavItem::Organize),
         here: format!("{path}/reports/distributor"),
         trail: vec![Breadcrumb::dashboard(localizer), Breadcrumb::new(path, venue.clone())],
         venue,
@@ -110,12 +109,11 @@ pub(in crate::organizer) async fn show_report(
 }
 
 pub(in crate::organizer) async fn export_report(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Id(id): Id<VenueId>,
     Query(query): Query<WeekQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
     let mut rows = Vec::new();
     for film in load(&organizer, id, &query).await?.films {
@@ -134,7 +132,7 @@ async fn load(
     query: &WeekQuery,
 ) -> Result<DistributorReport, Problem> {
     let from = parse_date_param("from", &query.from)?;
-    let mut report = distributor_report::load(&organizer.page_context.context(), venue, from).await?;
+    let mut report = distributor_report::load(&organizer.context(), venue, from).await?;
     report.films.retain(|film| query.event.is_none_or(|event| event == film.event));
     Ok(report)
 }

@@ -80,13 +80,12 @@ pub(in crate::organizer) struct ReportChoice {
 
 /// Shows all reports of a venue.
 pub(in crate::organizer) async fn show_reports(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     Query(period): Query<ReportPeriod>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
-    let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
+    let (app, venue) = (&organizer.app, organizer.load_venue(id)?);
+    let report = venue_report::load(&organizer.context(), id, &period).await?;
     let names = load_clerk_names(&organizer.page_context, &report).await;
     let sections = [ReportKind::Closings, ReportKind::Clerks, ReportKind::Takings, ReportKind::Resellers]
         .map(|kind| {
@@ -97,8 +96,8 @@ pub(in crate::organizer) async fn show_reports(
             )
         });
     let (name, path) = (&venue.facts.name, format!("/organizer/venues/{id}"));
-    organizer.page_context.render(&ReportsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&ReportsPage {
+        frame: organizer.layout(NavItem::Organize),
         here: format!("{path}/reports"),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer), Breadcrumb::new(path, name.clone())],
         venue: name.clone(),
@@ -110,15 +109,14 @@ pub(in crate::organizer) async fn show_reports(
 
 /// Exports one report.
 pub(in crate::organizer) async fn export_report(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     Id(id): Id<VenueId>,
     Query(period): Query<ReportPeriod>,
     Query(ReportChoice { report: kind }): Query<ReportChoice>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (app, venue) = (&organizer.page_context.app, organizer.load_venue(id)?);
-    let report = venue_report::load(&organizer.page_context.context(), id, &period).await?;
+    let (app, venue) = (&organizer.app, organizer.load_venue(id)?);
+    let report = venue_report::load(&organizer.context(), id, &period).await?;
     let names = load_clerk_names(&organizer.page_context, &report).await;
     Ok(kind.table(&report).respond(Format::from_uri(&uri), kind.rows(app, &venue, &report, &names)))
 }

@@ -57,7 +57,7 @@ pub(in crate::organizer) async fn show_api_keys(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load(page_context).await?;
     let revoked = selected_key(&context, &FormValues::from_query(&uri))?;
-    context.organizer.page_context.render(&build_page(&context, revoked, &FormState::default()).await)
+    context.organizer.render(&build_page(&context, revoked, &FormState::default()).await)
 }
 
 /// Creates or revokes a key.
@@ -96,7 +96,7 @@ async fn apply_change(
     };
     let (_created, text) = use_cases::create_api_key(&context.caller, key, context.record.id, new).await?;
     let page = build_page(context, None, &FormState::default()).await;
-    context.organizer.page_context.render(&ApiKeysPage { secret: Some(text), ..page })
+    context.organizer.render(&ApiKeysPage { secret: Some(text), ..page })
 }
 
 fn selected_key<'c>(
@@ -138,7 +138,7 @@ async fn build_page(
     };
     let shown = revoked.map_or(record.api_keys.as_slice(), std::slice::from_ref);
     ApiKeysPage {
-        frame: context.organizer.page_context.layout(NavItem::Organize),
+        frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("api-keys-title"),
         problem: filled.problem_view(),

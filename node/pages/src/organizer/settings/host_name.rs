@@ -51,7 +51,7 @@ pub(in crate::organizer) async fn show_host_name(
         let key = if checked == "true" { "host-checked" } else { "host-lookup-failed" };
         context.organizer.localizer.t(key)
     });
-    context.organizer.page_context.render(&HostNamePage { check_note, ..page })
+    context.organizer.render(&HostNamePage { check_note, ..page })
 }
 
 pub(in crate::organizer) async fn update_host_name(
@@ -90,7 +90,7 @@ async fn build_page(context: &OrganizationContext, filled: &FormState) -> Result
     let replaces = setup.as_ref().and_then(|setup| setup.replaces.as_ref());
     let replacement_note = replaces.map(|name| localizer.with("host-replacing", "name", name));
     Ok(HostNamePage {
-        frame: context.organizer.page_context.layout(NavItem::Organize),
+        frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("host-title"),
         problem: filled.problem_view(),
@@ -117,7 +117,7 @@ fn build_steps(context: &OrganizationContext, setup: HostSetup) -> Vec<Step> {
         let date = localizer.format_time(expires_ms, &TimeZone::UTC).date;
         (ownership.is_done, ownership.advice) = (false, localizer.with("host-expiring", "date", &date));
     }
-    let is_automatic = context.organizer.page_context.app.orders_seller_certificates();
+    let is_automatic = context.organizer.app.orders_seller_certificates();
     let certificate_advice =
         if is_automatic { "host-certificate-advice" } else { "host-certificate-operator" };
     let wallets_advice =

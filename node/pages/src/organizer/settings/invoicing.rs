@@ -38,7 +38,7 @@ pub(in crate::organizer) async fn show_invoicing(
     let settings = read_settings(&context.caller, context.record.id).await?;
     let page = build_page(&context, &FormState::from_fields(to_fields(&settings)), settings.taxes.len());
     let is_saved = FormValues::from_query(&uri).contains("saved");
-    context.organizer.page_context.render(&InvoicingPage { is_saved, ..page })
+    context.organizer.render(&InvoicingPage { is_saved, ..page })
 }
 
 pub(in crate::organizer) async fn save_invoicing(
@@ -137,7 +137,7 @@ fn build_page(context: &OrganizationContext, filled: &FormState, tax_count: usiz
     groups.extend((0..TAXES_MAX.min(tax_count + 1)).map(|index| tax_group(localizer, index)));
     let bank = FieldGroup::new(localizer.t("invoicing-bank"), bank);
     InvoicingPage {
-        frame: context.organizer.page_context.layout(NavItem::Organize),
+        frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("invoicing-settings"),
         problem: filled.problem_view(),

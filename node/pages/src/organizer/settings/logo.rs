@@ -8,7 +8,7 @@ use marquee_services::organizations::record_or_implicit;
 use marquee_services::selling::branding::Logo;
 
 use crate::organizer::access::OrganizerContext;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/logo.html")]
@@ -19,8 +19,8 @@ struct LogoPage {
     bytes_max: usize,
 }
 
-pub(in crate::organizer) async fn show_logo(page_context: PageContext) -> Result<Response, Problem> {
-    let OrganizerContext { page_context, grant, .. } = OrganizerContext::authorize(page_context)?;
+pub(in crate::organizer) async fn show_logo(organizer: OrganizerContext) -> Result<Response, Problem> {
+    let OrganizerContext { page_context, grant, .. } = organizer;
     let record = record_or_implicit(&page_context.app.replica.catalog_cache().read(), grant.organization);
     page_context.render(&LogoPage {
         frame: page_context.layout(NavItem::Organize),

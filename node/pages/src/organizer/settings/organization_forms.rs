@@ -23,9 +23,8 @@ pub(in crate::organizer) struct OrganizationContext {
 }
 
 impl OrganizationContext {
-    pub(in crate::organizer) async fn load(page_context: PageContext) -> Result<Self, Problem> {
-        let organizer = OrganizerContext::authorize(page_context)?;
-        let caller = organizer.page_context.context();
+    pub(in crate::organizer) async fn load(organizer: OrganizerContext) -> Result<Self, Problem> {
+        let caller = organizer.context();
         caller.refuse_api_key()?;
         let record = use_cases::load(&caller, organizer.grant.organization, Permission::View).await?;
         Ok(Self { organizer, caller, record })
@@ -103,7 +102,7 @@ impl OrganizationContext {
 
     /// Returns the organization's venues, ordered by name.
     pub(in crate::organizer) fn venue_options(&self) -> Vec<FieldOption> {
-        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = self.organizer.app.replica.catalog_cache().read();
         let own = catalog.organization_venues(self.record.id);
         let mut options: Vec<_> =
             own.map(|venue| FieldOption::new(venue.id.to_string(), venue.facts.name.clone())).collect();
@@ -113,7 +112,7 @@ impl OrganizationContext {
 
     /// Returns a venue's name, or its id if it was deleted.
     pub(in crate::organizer) fn venue_name(&self, id: VenueId) -> String {
-        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = self.organizer.app.replica.catalog_cache().read();
         catalog.venue(id).map_or_else(|| id.to_string(), |venue| venue.facts.name.clone())
     }
 

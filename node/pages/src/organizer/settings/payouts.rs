@@ -64,7 +64,7 @@ struct AmountOwed {
 pub(in crate::organizer) async fn show_payouts(page_context: PageContext) -> Result<Response, Problem> {
     let context = OrganizationContext::load(page_context).await?;
     let status = payouts::check_payouts(&context.caller, context.record.id).await?;
-    context.organizer.page_context.render(&build_page(&context, status, &FormState::default()).await)
+    context.organizer.render(&build_page(&context, status, &FormState::default()).await)
 }
 
 /// Starts or resumes onboarding, confirms or replaces the account, or imports its payouts.
@@ -101,7 +101,7 @@ pub(in crate::organizer) async fn start_onboarding(
     };
     let Some(url) = url else { return Ok(redirect_to(routes::ORGANIZER_PAYOUTS.path)) };
     let page = build_page(&context, PayoutStatus::Onboarding, &filled).await;
-    context.organizer.page_context.render(&PayoutsPage { onboarding_url: Some(url), ..page })
+    context.organizer.render(&PayoutsPage { onboarding_url: Some(url), ..page })
 }
 
 async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &FormState) -> PayoutsPage {
@@ -204,7 +204,7 @@ fn country_field(context: &OrganizationContext) -> Field {
 }
 
 async fn import_section(context: &OrganizationContext) -> Option<(String, FormView)> {
-    let (localizer, app) = (&context.organizer.localizer, &context.organizer.page_context.app);
+    let (localizer, app) = (&context.organizer.localizer, &context.organizer.app);
     let status = payouts::import_status(app, &context.current_record()).await?;
     let venue = status.venue?;
     let progress = match status.imported_until_ms {

@@ -71,7 +71,7 @@ pub(in crate::organizer) async fn show_settings(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load(page_context).await?;
     let is_saved = FormValues::from_query(&uri).contains("saved");
-    context.organizer.page_context.render(&SettingsPage { is_saved, ..build_page(&context, None) })
+    context.organizer.render(&SettingsPage { is_saved, ..build_page(&context, None) })
 }
 
 /// Saves the profile, or starts, changes or ends a share. Shares have their own route, because a suspended seller may
@@ -164,8 +164,7 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
     let state = |section: Section| rejected.filter(|form| form.0 == section).map_or(&stored, |form| form.1);
     let share_row = |(share, terms): (VenueShare, ShareTerms)| {
         let venue = context.venue_name(share.venue);
-        let guest =
-            organization_name(&organizer.page_context.app.replica.catalog_cache().read(), share.guest);
+        let guest = organization_name(&organizer.app.replica.catalog_cache().read(), share.guest);
         ShareRow { ids: share, terms, is_host: share.guest != record.id, venue, guest }
     };
     let is_allowed = |permission| context.caller.is_allowed(permission, Resource::Organization(record.id));
@@ -173,7 +172,7 @@ fn build_page(context: &OrganizationContext, rejected: Option<(Section, &FormSta
     let may_share =
         may_edit_shares && (organizer.grant.is_operator() || record.status.allows(Capability::Publish));
     SettingsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
         heading: organizer.localizer.t("settings-title"),
         problem: rejected.and_then(|form| form.1.problem_view()),
@@ -258,7 +257,7 @@ fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormV
 /// Returns other organizations' next public performances at this one's venues. They remain after a share has ended.
 fn guest_performances(context: &OrganizationContext) -> Vec<GuestPerformance> {
     let (localizer, host) = (&context.organizer.localizer, context.record.id.owner());
-    let catalog = context.organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = context.organizer.app.replica.catalog_cache().read();
     let mut found = Vec::new();
     for venue in catalog.organization_venues(context.record.id) {
         for event in catalog.current_events_at(venue.id, localizer.now_ms()) {

@@ -34,7 +34,7 @@ pub(in crate::organizer) async fn show_storefront(
     let context = OrganizationContext::load(page_context).await?;
     let page = build_page(&context, None).await?;
     let is_saved = FormValues::from_query(&uri).contains("saved");
-    context.organizer.page_context.render(&StorefrontPage { is_saved, ..page })
+    context.organizer.render(&StorefrontPage { is_saved, ..page })
 }
 
 pub(in crate::organizer) async fn save_slug(

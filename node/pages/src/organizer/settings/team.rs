@@ -78,7 +78,7 @@ pub(in crate::organizer) async fn show_team(
     if member.is_none() && query.contains("credentials") {
         page.credentials = Some(CredentialSection::load(&context, None).await?);
     }
-    context.organizer.page_context.render(&TeamPage { is_invited: query.contains("invited"), ..page })
+    context.organizer.render(&TeamPage { is_invited: query.contains("invited"), ..page })
 }
 
 /// Invites someone, revokes an invitation, or changes a member's access.
@@ -140,7 +140,7 @@ async fn apply_change(
         return Ok(redirect_to("/organizer/team?invited"));
     }
     let page = build_page(context, None, &FormState::default()).await?;
-    context.organizer.page_context.render(&TeamPage { link, ..page })
+    context.organizer.render(&TeamPage { link, ..page })
 }
 
 async fn set_access(
@@ -206,7 +206,7 @@ async fn build_page(
     let describe =
         |role: MemberRole| (context.role_name(role), localizer.texts().word("member-can", role.name()));
     Ok(TeamPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("team-title"),
         problem: filled.problem_view(),
@@ -253,7 +253,7 @@ fn build_form(
 }
 
 async fn load_member(context: &OrganizationContext, member: &Member) -> Result<MemberRow, Problem> {
-    let replica = &context.organizer.page_context.app.replica;
+    let replica = &context.organizer.app.replica;
     let account = Box::pin(replica.context().account(replica.id(), member.account)).await?;
     let account = account.as_ref();
     Ok(MemberRow {

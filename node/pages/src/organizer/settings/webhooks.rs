@@ -21,7 +21,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::FormValues;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, random_token, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, random_token, redirect_to};
 
 /// Deliveries per page.
 const DELIVERIES_PER_PAGE: usize = 50;
@@ -99,61 +99,52 @@ pub(in crate::organizer) struct EndpointPageQuery {
 }
 
 /// Lists the endpoints and shows the form for a new one.
-pub(in crate::organizer) async fn list_endpoints(page_context: PageContext) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    organizer.page_context.render(&build_list_page(&organizer, None, &FormValues::default()).await?)
+pub(in crate::organizer) async fn list_endpoints(organizer: OrganizerContext) -> Result<Response, Problem> {
+    organizer.render(&build_list_page(&organizer, None, &FormValues::default()).await?)
 }
 
 /// Adds an endpoint and shows its signing secret.
 pub(in crate::organizer) async fn add_endpoint(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let form = &posted.form;
-    let (context, id) = (organizer.page_context.context(), EndpointId(posted.derive_token().0));
+    let (context, id) = (organizer.context(), EndpointId(posted.derive_token().0));
     let (url, kinds) = (form.get("url"), form.get_all("kinds"));
     match use_cases::create(&context, organizer.grant.organization, id, &url, Some(&kinds)).await {
         Ok(endpoint) => show_secret(&organizer, &endpoint),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
             let page = build_list_page(&organizer, Some(ProblemView::for_form(&problem)), form).await?;
-            organizer.page_context.render_with_status(problem.status(), &page)
+            organizer.render_with_status(problem.status(), &page)
         }
     }
 }
 
 /// Shows an endpoint and its deliveries.
 pub(in crate::organizer) async fn show_endpoint(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Path(id): Path<String>,
     Query(query): Query<EndpointPageQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let endpoint = use_cases::find(
-        &organizer.page_context.context(),
-        organizer.grant.organization,
-        parse_endpoint_id(&id)?,
-    )
-    .await?;
-    organizer.page_context.render(&build_endpoint_page(&organizer, &endpoint, &query)?)
+    let endpoint =
+        use_cases::find(&organizer.context(), organizer.grant.organization, parse_endpoint_id(&id)?).await?;
+    organizer.render(&build_endpoint_page(&organizer, &endpoint, &query)?)
 }
 
 /// Handles the buttons on the endpoint page.
 pub(in crate::organizer) async fn submit_endpoint_action(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Path(id): Path<String>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let id = parse_endpoint_id(&id)?;
     match run_endpoint_action(&organizer, id, &posted).await {
         Err(problem) if problem.status().is_client_error() => {
-            let endpoint =
-                use_cases::find(&organizer.page_context.context(), organizer.grant.organization, id).await?;
+            let endpoint = use_cases::find(&organizer.context(), organizer.grant.organization, id).await?;
             let page = build_endpoint_page(&organizer, &endpoint, &EndpointPageQuery::default())?;
             let page = EndpointPage { problem: Some(ProblemView::for_form(&problem)), ..page };
-            organizer.page_context.render_with_status(problem.status(), &page)
+            organizer.render_with_status(problem.status(), &page)
         }
         result => result,
     }
@@ -164,8 +155,7 @@ async fn run_endpoint_action(
     id: EndpointId,
     posted: &PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let (context, organization, form) =
-        (organizer.page_context.context(), organizer.grant.organization, &posted.form);
+    let (context, organization, form) = (organizer.context(), organizer.grant.organization, &posted.form);
     if form.contains("secret") {
         let secret = Secret(posted.derive_secret());
         return show_secret(organizer, &use_cases::rotate_secret(&context, organization, id, secret).await?);
@@ -192,7 +182,7 @@ async fn run_endpoint_action(
 
 fn show_secret(organizer: &OrganizerContext, endpoint: &AttributedEndpoint) -> Result<Response, Problem> {
     let page = build_endpoint_page(organizer, endpoint, &EndpointPageQuery::default())?;
-    organizer.page_context.render(&EndpointPage { secret: Some(format_secret(&endpoint.0.secret.0)), ..page })
+    organizer.render(&EndpointPage { secret: Some(format_secret(&endpoint.0.secret.0)), ..page })
 }
 
 async fn build_list_page(
@@ -200,13 +190,13 @@ async fn build_list_page(
     problem: Option<ProblemView>,
     form: &FormValues,
 ) -> Result<EndpointListPage, Problem> {
-    let endpoints = use_cases::list(&organizer.page_context.context(), organizer.grant.organization).await?;
+    let endpoints = use_cases::list(&organizer.context(), organizer.grant.organization).await?;
     let typed = form.get_all("kinds");
     // A blank form has all event types selected.
     let is_chosen =
         |kind: ExtendedEventType| !form.contains("url") || typed.iter().any(|word| word == kind.as_str());
     Ok(EndpointListPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
         problem,
         endpoints: endpoints.iter().map(|endpoint| EndpointRow::new(organizer, endpoint)).collect(),
@@ -223,7 +213,7 @@ fn build_endpoint_page(
 ) -> Result<EndpointPage, Problem> {
     let (endpoint, before) = (&attributed.0, parse_delivery_cursor(&query.before));
     let (deliveries, next) = use_cases::deliveries(
-        &organizer.page_context.context(),
+        &organizer.context(),
         organizer.grant.organization,
         endpoint.id,
         before,
@@ -235,7 +225,7 @@ fn build_endpoint_page(
         Breadcrumb::new("/organizer/webhooks", organizer.localizer.t("webhooks-title")),
     ];
     Ok(EndpointPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail,
         problem: None,
         kinds: event_type_checkboxes(organizer, |kind| endpoint.kinds.contains(kind)),
@@ -263,11 +253,11 @@ fn event_type_checkboxes(
         name: event_type_label(organizer, kind),
         is_chosen: is_chosen(kind),
     };
-    ExtendedEventType::available_at(organizer.page_context.app.replica.feature_level()).map(choice).collect()
+    ExtendedEventType::available_at(organizer.app.replica.feature_level()).map(choice).collect()
 }
 
 fn event_type_label(organizer: &OrganizerContext, kind: ExtendedEventType) -> String {
-    organizer.page_context.texts().word("webhook", &kind.as_str().replace('.', "_"))
+    organizer.texts().word("webhook", &kind.as_str().replace('.', "_"))
 }
 
 impl EndpointRow {

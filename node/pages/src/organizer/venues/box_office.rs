@@ -23,7 +23,7 @@ use super::venue_pages::format_street_address;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::overview::search::SearchQuery;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 50;
 const MINUTE_MS: u64 = 60_000;
@@ -105,16 +105,15 @@ pub(in crate::organizer) struct BoxOfficeQuery {
 
 /// Lists the member's venues, with links to the till and door of each.
 pub(in crate::organizer) async fn list_box_offices(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(query): Query<SearchQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let (skip, filter) = (page.decode_cursor::<usize>()?.unwrap_or(0), query.filter());
     let mut rows: Vec<OfficeRow> = {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let rows = organizer.grant.venues(&catalog).map(|venue| OfficeRow {
-            links: StaffLinks::new(&organizer.page_context.app, venue.id),
+            links: StaffLinks::new(&organizer.app, venue.id),
             venue: venue.id,
             name: venue.facts.name.clone(),
             street_address: format_street_address(&venue.facts),
@@ -124,31 +123,30 @@ pub(in crate::organizer) async fn list_box_offices(
     };
     let next = (rows.len() > PAGE_SIZE).then(|| query.page_link("/organizer/box-office", skip + PAGE_SIZE));
     rows.truncate(PAGE_SIZE);
-    let frame = organizer.page_context.layout(NavItem::Organize);
-    organizer.page_context.render(&BoxOfficesPage { frame, words: query.text(), rows, next })
+    let frame = organizer.layout(NavItem::Organize);
+    organizer.render(&BoxOfficesPage { frame, words: query.text(), rows, next })
 }
 
 /// Shows the box office of one of the organizer's venues.
 pub(in crate::organizer) async fn show_box_office(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     Query(query): Query<BoxOfficeQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
     let office = OfficeId::for_venue(id.partition());
     let localizer = organizer.localizer;
-    let replica = &organizer.page_context.app.replica;
+    let replica = &organizer.app.replica;
     let performances = match query.performance_id {
         Some(performance) if performance.office() == office => Vec::new(),
         Some(_) => return Err(Problem::not_found("performance")),
         None => {
-            let app = App::clone(&organizer.page_context.app);
+            let app = App::clone(&organizer.app);
             let task = tokio::task::spawn_blocking(move || performance_options(&app, localizer, office));
             task.await.map_err(|error| Problem::internal(&error))??
         }
     };
-    let staff = members::list(&organizer.page_context.context(), office)?;
+    let staff = members::list(&organizer.context(), office)?;
     let creator_ids = staff.iter().filter_map(|(_member, creator)| *creator).collect();
     let creators = Creators::load(replica, creator_ids).await;
     let (clerks, scanners): (Vec<_>, Vec<_>) = staff
@@ -158,9 +156,9 @@ pub(in crate::organizer) async fn show_box_office(
     let load_rules = |performance: Option<PerformanceId>| {
         door::rules(replica, office, performance).map(|rules| rule_rows(localizer, &rules))
     };
-    organizer.page_context.render(&BoxOfficePage {
-        frame: organizer.page_context.layout(NavItem::Organize),
-        links: StaffLinks::new(&organizer.page_context.app, id),
+    organizer.render(&BoxOfficePage {
+        frame: organizer.layout(NavItem::Organize),
+        links: StaffLinks::new(&organizer.app, id),
         has_node: replica
             .context()
             .assignments()

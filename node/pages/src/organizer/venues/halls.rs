@@ -13,7 +13,7 @@ use marquee_state::catalog::VenueKind;
 use marquee_texts::FormattedTime;
 
 use crate::organizer::access::OrganizerContext;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 #[derive(Template)]
 #[template(path = "organizer/hall.html")]
@@ -43,13 +43,12 @@ const fn default_stage_shape(kind: VenueKind) -> &'static str {
 
 /// Shows the editor for a new hall in a venue.
 pub(in crate::organizer) async fn show_new_hall(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
-    organizer.page_context.render(&HallEditorPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&HallEditorPage {
+        frame: organizer.layout(NavItem::Organize),
         hall_id: String::new(),
         venue_id: id.to_string(),
         venue: venue.facts.name.clone(),
@@ -60,16 +59,15 @@ pub(in crate::organizer) async fn show_new_hall(
 
 /// Shows the editor for an existing hall.
 pub(in crate::organizer) async fn show_hall_editor(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<HallId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let hall = organizer.page_context.app.replica.catalog_cache().read().hall(id).cloned();
+    let hall = organizer.app.replica.catalog_cache().read().hall(id).cloned();
     let hall = hall.ok_or_else(|| Problem::not_found("hall"))?;
     // A hall belongs to the owner of its venue.
     let venue = organizer.load_venue(hall.venue)?;
-    organizer.page_context.render(&HallEditorPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&HallEditorPage {
+        frame: organizer.layout(NavItem::Organize),
         hall_id: id.to_string(),
         venue_id: hall.venue.to_string(),
         venue: venue.facts.name.clone(),
@@ -80,14 +78,13 @@ pub(in crate::organizer) async fn show_hall_editor(
 
 /// Shows the page for taking a performance's seats off sale and releasing them.
 pub(in crate::organizer) async fn show_seat_kills(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let showing = organizer.load_performance(id)?;
-    let frame = organizer.page_context.layout(NavItem::Organize);
-    let now_ms = organizer.page_context.app.now_ms();
-    organizer.page_context.render(&SeatKillsPage {
+    let frame = organizer.layout(NavItem::Organize);
+    let now_ms = organizer.app.now_ms();
+    organizer.render(&SeatKillsPage {
         performance_id: id.to_string(),
         title: showing.event.facts.title.clone(),
         when: frame.texts().format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),

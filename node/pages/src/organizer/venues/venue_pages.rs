@@ -28,7 +28,7 @@ use crate::organizer::localizer::Localizer;
 use crate::organizer::prices::rules_form;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{EmptyForm, NavItem, PageLayout, PostedForm, redirect_to};
 
 /// Venues per page.
 const PAGE_SIZE: usize = 50;
@@ -85,14 +85,13 @@ struct HallRow {
 
 /// Lists the organizer's venues.
 pub(in crate::organizer) async fn list_venues(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     page: Pagination,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let skip = page.decode_cursor::<usize>()?.unwrap_or(0);
     let localizer = organizer.localizer;
     let (venues, more) = {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let own = organizer.grant.venues(&catalog).skip(skip);
         let own: Vec<_> = own.take(PAGE_SIZE + 1).collect();
         let cards = own.iter().take(PAGE_SIZE).map(|venue| {
@@ -110,8 +109,8 @@ pub(in crate::organizer) async fn list_venues(
         (cards.collect(), own.len() > PAGE_SIZE)
     };
     let next = more.then_some(skip + PAGE_SIZE).and_then(encode_cursor);
-    organizer.page_context.render(&VenuesPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+    organizer.render(&VenuesPage {
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(&localizer)],
         venues,
         next: next.map(|cursor| format!("/organizer/venues?cursor={cursor}")),
@@ -127,24 +126,22 @@ pub(in crate::organizer) fn format_street_address(facts: &VenueDetails) -> Strin
 /// Shows the form for a new venue. The query can prefill fields, which the page uses to preview what is
 /// inferred from a street address.
 pub(in crate::organizer) async fn show_new_venue(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut fields = FormValues::from_query(&uri);
     if !fields.contains("kind") {
         fields.push("kind", "theater");
     }
     let filled = FormState::from_fields(fields);
-    organizer.page_context.render(&build_new_page(&organizer, &filled))
+    organizer.render(&build_new_page(&organizer, &filled))
 }
 
 /// Creates a venue.
 pub(in crate::organizer) async fn create_venue(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut filled = FormState::from_submission(&posted);
     let key = filled.fields.get_non_empty("key");
     let action = parse_venue_form(&organizer.localizer, &mut filled, None).map(|facts| Action::CreateVenue {
@@ -170,7 +167,7 @@ fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> VenuePage
         filled,
     );
     VenuePage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new("/organizer/venues", localizer.t("org-venues")),
@@ -184,12 +181,11 @@ fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> VenuePage
 
 /// Shows a venue.
 pub(in crate::organizer) async fn show_venue(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
-    organizer.page_context.render(&build_edit_page(
+    organizer.render(&build_edit_page(
         &organizer,
         &venue,
         &FormState::from_fields(venue_to_fields(&organizer.localizer, &venue)),
@@ -198,11 +194,10 @@ pub(in crate::organizer) async fn show_venue(
 
 /// Updates a venue.
 pub(in crate::organizer) async fn update_venue(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
     let mut filled = FormState::from_submission(&posted);
     let version = filled.version();
@@ -219,11 +214,10 @@ pub(in crate::organizer) async fn update_venue(
 
 /// Deletes a venue and its halls.
 pub(in crate::organizer) async fn delete_venue(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<VenueId>,
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let venue = organizer.load_venue(id)?;
     let mut filled = FormState::from_fields(venue_to_fields(&organizer.localizer, &venue));
     let action = Action::DeleteVenue { venue: id, version: None };
@@ -236,7 +230,7 @@ pub(in crate::organizer) async fn delete_venue(
 fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, filled: &FormState) -> VenuePage {
     let localizer = &organizer.localizer;
     let here = format!("/organizer/venues/{}", venue.id);
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let halls = catalog.halls_of(venue.id).map(|hall| {
         let map = hall.map_summary(hall.latest_map_version());
         let number = |number: u32| localizer.format_number(number.into());
@@ -259,13 +253,13 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, filled: &FormSta
         office_href: format!("{here}/office"),
         deletion: format!("{here}/deletion"),
         is_in_use: catalog.has_performances(venue.id)
-            || has_cards(&organizer.page_context.app.replica, venue.id).unwrap_or(true),
+            || has_cards(&organizer.app.replica, venue.id).unwrap_or(true),
         embed_line: crate::catalog::embed::embed_snippet(&organizer.page_context, venue.id),
         halls: halls.collect(),
     };
     let form = FormView::new(localizer, here, visible_groups(localizer, false, &filled.fields), filled);
     VenuePage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new("/organizer/venues", localizer.t("org-venues")),

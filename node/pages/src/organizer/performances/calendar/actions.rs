@@ -15,20 +15,19 @@ use super::{Calendar, parse_day};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{FormValues, first_pointer_segment};
 use crate::organizer::forms::form_state::FormState;
-use crate::web::visit::{PageContext, PostedForm, redirect_to};
+use crate::web::visit::{PostedForm, redirect_to};
 
 /// Applies a change and redirects to its week, or shows the form again.
 pub(in crate::organizer) async fn submit_change(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let calendar = Calendar::open(&organizer, &FormValues::from_query(&uri), None)?
         .ok_or_else(|| Problem::not_found("venue"))?;
     let (fields, mut state, mut obstacles) = (&posted.form, FormState::from_submission(&posted), Vec::new());
     if fields.contains("preview") {
-        return organizer.page_context.render(&calendar.build_page(&state, obstacles).await?);
+        return organizer.render(&calendar.build_page(&state, obstacles).await?);
     }
     if !calendar.confirm_hall_change(&mut state).await? {
         return organizer.show_rejected_form(&state, &calendar.build_page(&state, obstacles).await?);

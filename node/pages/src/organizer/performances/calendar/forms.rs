@@ -30,7 +30,7 @@ impl Calendar<'_> {
     /// Returns the events to offer by title, and whether the seller has others.
     pub(super) fn event_options(&self) -> (Vec<FieldOption>, bool) {
         let (localizer, scope) = (&self.organizer.localizer, EventScope::Organization(self.planner.seller()));
-        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = self.organizer.app.replica.catalog_cache().read();
         let newest = catalog.events_in(scope, None).rev().take(if self.lists_all_events {
             usize::MAX
         } else {
@@ -65,9 +65,7 @@ impl Calendar<'_> {
             days.options.push(FieldOption::new(day.to_string(), format!("{} {}", name.weekday, name.day)));
         }
         let mut lists = vec![FieldOption::new("", localizer.t("planner-list-automatic"))];
-        for (id, list) in
-            price_lists(&self.organizer.page_context.context(), self.planner.seller()).unwrap_or_default()
-        {
+        for (id, list) in price_lists(&self.organizer.context(), self.planner.seller()).unwrap_or_default() {
             if list.conditions.allows_venue(Some(self.planner.venue.id)) {
                 lists.push(FieldOption::new(id.to_string(), list.name.clone()));
             }
@@ -135,7 +133,7 @@ impl Calendar<'_> {
             .planner
             .performance(submitted.fields.get("edit").parse().ok()?)
             .filter(|_own| self.can_edit)?;
-        let details = self.organizer.page_context.app.selling.performance_details_or_draft(performance.id)?;
+        let details = self.organizer.app.selling.performance_details_or_draft(performance.id)?;
         let starts_at_ms = performance.schedule.starts_at_ms;
         let day = clock.day(starts_at_ms);
         let defaults = [
@@ -174,7 +172,7 @@ impl Calendar<'_> {
     /// Offers formats only for the movies among the events.
     fn formats_field(&self, events: &[FieldOption]) -> Option<Field> {
         let localizer = &self.organizer.localizer;
-        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = self.organizer.app.replica.catalog_cache().read();
         let mut movies: Vec<&str> = events.iter().map(|option| option.value.as_str()).collect();
         movies.retain(|id| {
             id.parse()

@@ -29,7 +29,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{FieldOption, FormValues, FormView};
 use crate::organizer::forms::form_state::FormState;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, random_token};
+use crate::web::visit::{NavItem, PageLayout, random_token};
 
 const DEFAULT_TURNAROUND_MINUTES: i64 = 15;
 const TURNAROUND_MINUTES_MAX: i64 = 240;
@@ -86,11 +86,10 @@ struct WeekView {
 
 /// Shows the week, or only the preview of new performances.
 pub(in crate::organizer) async fn show_calendar(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let mut state = FormState::from_fields(FormValues::from_query(&uri));
     let page_context = &organizer.page_context;
     match Calendar::open(&organizer, &state.fields, Preferences::from_headers(&headers))? {
@@ -126,9 +125,7 @@ impl<'o> Calendar<'o> {
             .map(|id| id.parse::<VenueId>())
             .transpose()
             .map_err(|_invalid| Problem::not_found("venue"))?;
-        let Some(planner) =
-            Planner::open(organizer.page_context.context(), organizer.grant.organization, venue)?
-        else {
+        let Some(planner) = Planner::open(organizer.context(), organizer.grant.organization, venue)? else {
             return Ok(None);
         };
         let today = planner.clock.day(organizer.localizer.now_ms());
@@ -265,7 +262,7 @@ impl<'o> Calendar<'o> {
             timeline,
         };
         Ok(CalendarPage {
-            frame: self.organizer.page_context.layout(NavItem::Organize),
+            frame: self.organizer.layout(NavItem::Organize),
             week: Some(week),
             needs_payouts: crate::organizer::overview::setup::needs_payouts(self.organizer),
         })

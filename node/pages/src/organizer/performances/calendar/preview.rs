@@ -137,7 +137,7 @@ impl Calendar<'_> {
         if proposals.iter().any(|proposal| proposal.obstacle.is_some()) {
             return Vec::new();
         }
-        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = self.organizer.app.replica.catalog_cache().read();
         let (texts, mut warnings) = (self.organizer.localizer.texts(), BTreeSet::new());
         for proposal in proposals {
             warnings.extend(lost_charge_warnings(&catalog, proposal.event.id, &proposal.terms, texts));
@@ -173,7 +173,7 @@ impl Calendar<'_> {
             .get_non_empty("price_list")
             .and_then(|id| faults.ok_or_record("/price_list", id.parse::<PriceListId>()));
         let hall = faults.ok_or_record("/hall", fields.get("hall").parse::<HallId>())?;
-        let catalog = self.organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = self.organizer.app.replica.catalog_cache().read();
         let event = catalog.event_or_draft(fields.get("event").parse().ok()?);
         let event = Arc::clone(event.filter(|event| event.stamp.owner == self.planner.seller().owner())?);
         // Other events hide the field, which may still have the values of a movie.

@@ -53,7 +53,7 @@ impl Calendar<'_> {
     pub(super) async fn timeline(&self, entries: &[Entry]) -> Result<Timeline, Problem> {
         let ids: Vec<_> = entries.iter().map(|entry| entry.performance.id).collect();
         let counts = if self.organizer.grant.has(Permission::ViewSales) {
-            self.organizer.page_context.app.selling.fetch_seat_counts(&ids).await?
+            self.organizer.app.selling.fetch_seat_counts(&ids).await?
         } else {
             vec![None; ids.len()]
         };
@@ -117,13 +117,7 @@ impl Calendar<'_> {
                 ..Block::default()
             };
         };
-        let badge = performance_badge(
-            &self.organizer.page_context.app,
-            localizer,
-            performance,
-            counts,
-            event.is_draft(),
-        );
+        let badge = performance_badge(&self.organizer.app, localizer, performance, counts, event.is_draft());
         let sees_sales = self.organizer.grant.has(Permission::ViewSales);
         let shows_sales = sees_sales && !["draft", "cancelled", "not-yet", "stopped"].contains(&badge.key);
         lines.push(if shows_sales { OccupancyBar::new(localizer, counts).words } else { badge.name });

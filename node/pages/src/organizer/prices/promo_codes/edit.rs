@@ -37,7 +37,7 @@ pub(super) async fn show(
 ) -> Result<Response, Problem> {
     let (code, choices) = (load(organizer, event, text, venue).await?, EventChoices::new(organizer, event));
     let filled = FormState::from_fields(current_fields(&code, &choices));
-    organizer.page_context.render(&build_page(organizer, event, &code, &choices, &filled)?)
+    organizer.render(&build_page(organizer, event, &code, &choices, &filled)?)
 }
 
 /// Saves the fields that differ from the stored code, so that an untouched time keeps its seconds and its offset.
@@ -59,7 +59,7 @@ pub(super) async fn submit(
         patch.valid_until = is_changed("valid_until").then_some(form.valid_until);
         patch.presale_from = is_changed("presale_from").then_some(form.presale_from);
         (patch.currency, patch.venue_id, patch.fees) = (form.currency, form.venue_id, form.fees);
-        let context = organizer.page_context.context();
+        let context = organizer.context();
         let saved =
             promo_management::edit_code(&context, event, (code.code.as_str(), code.venue), patch).await;
         if filled.record_result(saved, first_pointer_segment)?.is_some() {
@@ -75,7 +75,7 @@ async fn load(
     text: &str,
     venue: &str,
 ) -> Result<PromoCode, Problem> {
-    let (context, venue) = (organizer.page_context.context(), venue.parse().ok());
+    let (context, venue) = (organizer.context(), venue.parse().ok());
     promo_management::find_code(&context, event, (text, venue)).await
 }
 
@@ -135,7 +135,7 @@ fn build_page(
     }
     let event_title = organizer.load_event(event)?.facts.title.clone();
     Ok(EditPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/events/{event}"), event_title),

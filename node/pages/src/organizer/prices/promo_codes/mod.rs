@@ -30,7 +30,7 @@ use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, 
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
 use crate::web::formatting::url_encode;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const CODES_PER_PAGE: usize = 20;
 /// The API's discount fields. The form has one choice among them, and one value.
@@ -122,27 +122,25 @@ struct EventChoices {
 
 /// Shows the codes and the form.
 pub(in crate::organizer) async fn show_codes(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     Query(query): Query<CodeListQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     if !query.edit.is_empty() {
         return Box::pin(edit::show(&organizer, id, &query.edit, &query.venue)).await;
     }
     let state = FormState::from_fields(FormValues::from_pairs([("discount", "percent_off")]));
     let page = Box::pin(build_page(&organizer, id, &query, &state)).await?;
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 /// Creates codes, saves an edited one, or applies the `action` of a listed code's button.
 pub(in crate::organizer) async fn submit_codes(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let (context, here) = (organizer.page_context.context(), page_path(id));
+    let (context, here) = (organizer.context(), page_path(id));
     let change = match posted.form.get("action").as_str() {
         "" => None,
         "edit" => return Box::pin(edit::submit(&organizer, id, FormState::from_submission(&posted))).await,
@@ -173,17 +171,16 @@ pub(in crate::organizer) async fn submit_codes(
 
 /// Downloads all codes. Fails if a venue does not respond, because a file cannot show that it is incomplete.
 pub(in crate::organizer) async fn export_codes(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<EventId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
-    let list = promo_management::list_codes(&organizer.page_context.context(), id).await?;
+    let list = promo_management::list_codes(&organizer.context(), id).await?;
     if !list.unreachable.is_empty() {
         return Err(Problem::new(kinds::NOT_HOME));
     }
     let event = organizer.load_event(id)?;
-    let (choices, link) = (EventChoices::new(&organizer, id), organizer.page_context.event_url(&event));
+    let (choices, link) = (EventChoices::new(&organizer, id), organizer.event_url(&event));
     let batches = stream_batches(list.codes, ROW_BATCH_SIZE).map_ok(move |codes| -> Vec<Row> {
         codes.iter().map(|(code, usage)| export_row(&choices, &link, code, *usage)).collect()
     });
@@ -203,8 +200,7 @@ async fn build_page(
     let event = organizer.load_event(id)?;
     let (search, limit) = (normalize_promo_code(&query.q), query.skip.saturating_add(CODES_PER_PAGE + 1));
     let list =
-        promo_management::list_code_page(&organizer.page_context.context(), id, &query.from, &search, limit)
-            .await?;
+        promo_management::list_code_page(&organizer.context(), id, &query.from, &search, limit).await?;
     let (localizer, here, choices) = (&organizer.localizer, page_path(id), EventChoices::new(organizer, id));
     let has_codes = !(list.codes.is_empty() && search.is_empty() && query.from.is_empty());
     let mut link_targets = vec![FieldOption::new("", localizer.t("promo-link-event"))];
@@ -215,8 +211,8 @@ async fn build_page(
         link_targets.push(FieldOption { is_chosen: value == query.performance, value, label });
     }
     let link = match link_targets.iter().find(|target| target.is_chosen) {
-        Some(target) => organizer.page_context.absolute_url(&format!("/performances/{}", target.value)),
-        None => organizer.page_context.event_url(&event),
+        Some(target) => organizer.absolute_url(&format!("/performances/{}", target.value)),
+        None => organizer.event_url(&event),
     };
     let end = query.skip.saturating_add(CODES_PER_PAGE);
     let shown = list.codes.iter().skip(query.skip).take(CODES_PER_PAGE);
@@ -230,7 +226,7 @@ async fn build_page(
         format!("{here}?{}&skip={skip}", next.finish())
     });
     Ok(CodesPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail: vec![
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/events/{id}"), event.facts.title.clone()),
@@ -251,8 +247,7 @@ async fn build_page(
 
 impl EventChoices {
     fn new(organizer: &OrganizerContext, event: EventId) -> Self {
-        let (catalog, mut choices) =
-            (organizer.page_context.app.replica.catalog_cache().read(), Self::default());
+        let (catalog, mut choices) = (organizer.app.replica.catalog_cache().read(), Self::default());
         // The last performance represents a venue that the event has left.
         let relevant = catalog.event_venues(event).flat_map(|venue| {
             let last = catalog.run_schedule(event, venue, 0..u64::MAX).next_back();

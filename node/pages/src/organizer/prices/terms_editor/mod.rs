@@ -287,7 +287,7 @@ impl TermsEditor {
             localizer.with("form-rule-skipped", "rule", &title)
         });
         TermsPage {
-            frame: organizer.page_context.layout(NavItem::Organize),
+            frame: organizer.layout(NavItem::Organize),
             trail: Vec::new(),
             heading: localizer.t("rules-title"),
             lead: String::new(),

@@ -18,7 +18,6 @@ use marquee_texts::Language;
 use super::super::spreadsheet;
 use super::{ReportQuery, ReportRequest};
 use crate::organizer::access::OrganizerContext;
-use crate::web::visit::PageContext;
 
 /// The CSV separator and decimal mark of a language.
 struct CsvDialect {
@@ -66,10 +65,9 @@ impl CsvDialect {
 
 /// Downloads the figures for all currencies.
 pub(in crate::organizer) async fn export_sales_csv(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(query): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let request = ReportRequest::from_query(&organizer, &query)?;
     let (analysis, gaps) = request.analyze(&organizer).await?;
     let (seasons, season_gaps) = request.season_sales(&organizer).await;
@@ -79,8 +77,7 @@ pub(in crate::organizer) async fn export_sales_csv(
     if query.per == "campaign" {
         return export_campaigns(&organizer, &request).await;
     }
-    let (localizer, habits) =
-        (&organizer.localizer, CsvDialect::for_language(organizer.page_context.texts().language()));
+    let (localizer, habits) = (&organizer.localizer, CsvDialect::for_language(organizer.texts().language()));
     let columns = [
         localizer.t("sales-day"),
         localizer.t("sales-currency"),

@@ -61,7 +61,7 @@ pub(super) async fn build_heat_map(
     event: EventId,
     hall: Option<HallId>,
 ) -> Result<Option<HeatMap>, Problem> {
-    let app = &organizer.page_context.app;
+    let app = &organizer.app;
     let mut tried: Vec<(HallId, u32)> = Vec::new();
     while tried.len() < HALLS_MAX {
         let performances = sample_performances(organizer, event, &|performance| {
@@ -98,8 +98,7 @@ fn sample_performances(
     event: EventId,
     is_wanted: &dyn Fn(&Performance) -> bool,
 ) -> Vec<Arc<Performance>> {
-    let (catalog, now_ms) =
-        (organizer.page_context.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
+    let (catalog, now_ms) = (organizer.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
     let has_data = |performance: &Performance| {
         performance.status == PerformanceStatus::Scheduled && performance.schedule.on_sale_from_ms <= now_ms
     };

@@ -43,7 +43,7 @@ use serde::Deserialize;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::Breadcrumb;
-use crate::web::visit::{NavItem, PageContext, PageLayout};
+use crate::web::visit::{NavItem, PageLayout};
 
 /// Preset periods in days. 0 means all time.
 const PRESET_PERIOD_DAYS: [u32; 4] = [7, 30, 90, 0];
@@ -155,10 +155,9 @@ struct ReportRequest {
 
 /// Shows the sales report.
 pub(in crate::organizer) async fn show_sales_report(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Query(query): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
-    let organizer = OrganizerContext::authorize(page_context)?;
     let request = ReportRequest::from_query(&organizer, &query)?;
     let (analyzed, (campaigns, campaign_gaps), (seasons, season_gaps)) = join3(
         request.analyze(&organizer),
@@ -197,7 +196,7 @@ pub(in crate::organizer) async fn show_sales_report(
         _one => (Vec::new(), false),
     };
     let page = AnalyticsPage {
-        frame: organizer.page_context.layout(NavItem::Organize),
+        frame: organizer.layout(NavItem::Organize),
         trail,
         here,
         title,
@@ -242,12 +241,12 @@ pub(in crate::organizer) async fn show_sales_report(
         heat,
         table_href: query.build_url(".csv", &[]),
     };
-    organizer.page_context.render(&page)
+    organizer.render(&page)
 }
 
 impl ReportRequest {
     async fn analyze(&self, organizer: &OrganizerContext) -> Result<(SalesAnalysis, Gaps), Problem> {
-        let selling = &organizer.page_context.app.selling;
+        let selling = &organizer.app.selling;
         let event = match &self.subject {
             ReportScope::All => None,
             ReportScope::Event(event) => Some(event.id),
@@ -261,7 +260,7 @@ impl ReportRequest {
 
     async fn campaign_report(&self, organizer: &OrganizerContext) -> (CampaignReport, Gaps) {
         let query = CampaignReportQuery::new(self.index_subject(), self.period);
-        organizer.page_context.app.selling.campaign_report(&self.selection, query).await
+        organizer.app.selling.campaign_report(&self.selection, query).await
     }
 
     fn index_subject(&self) -> CampaignSubject {
@@ -274,14 +273,10 @@ impl ReportRequest {
 
     fn from_query(organizer: &OrganizerContext, query: &ReportQuery) -> Result<Self, Problem> {
         let no_id = |_wrong| Problem::not_found("page");
-        let catalog = || organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = || organizer.app.replica.catalog_cache().read();
         let select = |event: Option<EventId>| {
-            let selection = reported_selection(
-                &organizer.page_context.context(),
-                organizer.grant.organization,
-                None,
-                event,
-            )?;
+            let selection =
+                reported_selection(&organizer.context(), organizer.grant.organization, None, event)?;
             let last = latest_performances(&catalog(), &selection, event).next().cloned();
             Ok::<_, Problem>((selection, last))
         };
@@ -490,7 +485,7 @@ fn rows_by_event(
     let localizer = &organizer.localizer;
     let events = analysis.events.get(&currency).map_or(&[][..], Vec::as_slice);
     let most = events.iter().map(|(_event, sold)| sold.sold).max().unwrap_or(0).max(1);
-    let catalog = organizer.page_context.app.replica.catalog_cache().read();
+    let catalog = organizer.app.replica.catalog_cache().read();
     let lines = events.iter().take(limit).map(|(event, sold)| BreakdownRow {
         href: format!("/organizer/analytics?event={event}"),
         name: catalog.event_or_draft(*event).map(|event| event.facts.title.clone()).unwrap_or_default(),

@@ -59,7 +59,7 @@ pub(super) async fn build_pace_chart(
 ) -> Result<Option<PaceChart>, Problem> {
     let own = &showing.performance;
     let dates: Vec<Arc<Performance>> = {
-        let catalog = organizer.page_context.app.replica.catalog_cache().read();
+        let catalog = organizer.app.replica.catalog_cache().read();
         let earlier = catalog
             .run_schedule(own.event, own.venue, 0..own.schedule.starts_at_ms)
             .filter(|other| other.hall == own.hall && other.status == PerformanceStatus::Scheduled);
@@ -70,7 +70,7 @@ pub(super) async fn build_pace_chart(
     if dates.len() < 2 {
         return Ok(None);
     }
-    let sales = organizer.page_context.app.selling.sales_per_performance(&dates).await?;
+    let sales = organizer.app.selling.sales_per_performance(&dates).await?;
     let mut counted = dates.iter().zip(&sales).filter(|(_date, sold)| sold.uncounted == 0).peekable();
     if counted.peek().is_none_or(|(date, _sold)| date.id != own.id) {
         return Ok(None);

@@ -16,7 +16,7 @@ pub(super) type SeasonSales = BTreeMap<(Currency, Day), i64>;
 impl ReportRequest {
     /// Returns `None` during an upgrade, while a leader may not know the query.
     pub(super) async fn season_sales(&self, organizer: &OrganizerContext) -> (Option<SeasonSales>, Gaps) {
-        let replica = &organizer.page_context.app.replica;
+        let replica = &organizer.app.replica;
         let is_old = |venue: &u32| office_level(replica, OfficeId::for_venue(*venue)) < levels::ADDED_DATES;
         if self.selection.venues.iter().any(is_old) {
             return (None, Gaps::default());
