@@ -75,12 +75,9 @@ pub(crate) async fn save_site(
     let result = site::update(&page_context.context(), &form.name, &form.color, &form.single_seller).await;
     match result {
         Ok(()) => Ok(redirect_to(&format!("{}?saved=true", routes::OPERATOR_SITE.path))),
-        Err(problem) if problem.status().is_client_error() => {
-            let page =
-                SitePage { problem: Some(ProblemView::new(&problem)), ..build_page(&page_context, form)? };
-            page_context.render_with_status(problem.status(), &page)
-        }
-        Err(problem) => Err(problem),
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(SitePage { problem: Some(ProblemView::new(&problem)), ..build_page(&page_context, form)? })
+        }),
     }
 }
 

@@ -90,11 +90,9 @@ pub(crate) async fn create_organization(
     ];
     match use_cases::create(&page_context.context(), posted.idempotency_key(), profile).await {
         Ok(_record) => Ok(redirect_to(routes::ORGANIZER_SETUP.path)),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let page = build_page(&page_context, posted.form, Some(ProblemView::for_form(&problem)));
-            page_context.render_with_status(problem.status(), &page)
-        }
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(build_page(&page_context, posted.form, Some(ProblemView::new(&problem))))
+        }),
     }
 }
 

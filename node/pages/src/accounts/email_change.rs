@@ -103,12 +103,13 @@ pub(crate) async fn verify_email(
         Ok(_proved) => Ok(return_to_queue(&page_context.app, &headers)
             .or_else(|| return_to_sign_up(&page_context.app, &headers))
             .unwrap_or_else(|| redirect_to("/account?saved=proved"))),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let (frame, view) = (page_context.layout(NavItem::Account), Some(ProblemView::new(&problem)));
-            page_context
-                .render_with_status(problem.status(), &VerifyEmailPage { frame, problem: view, token })
-        }
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(VerifyEmailPage {
+                frame: page_context.layout(NavItem::Account),
+                problem: Some(ProblemView::new(&problem)),
+                token,
+            })
+        }),
     }
 }
 
@@ -141,15 +142,13 @@ pub(crate) async fn restore_email(
     let link = parse_account_link(&page_context, &token, LinkAction::KeepAddress);
     match authentication::revert_email_change(&page_context.context(), request, link, password).await {
         Ok(step) => continue_sign_in(&page_context, &headers, step, "/account?saved=password"),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let page = RestoreEmailPage {
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(RestoreEmailPage {
                 frame: page_context.layout(NavItem::SignIn),
                 problem: Some(ProblemView::new(&problem)),
                 token,
                 is_over: problem.code() == kinds::LINK_OVER.code,
-            };
-            page_context.render_with_status(problem.status(), &page)
-        }
+            })
+        }),
     }
 }

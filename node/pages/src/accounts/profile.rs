@@ -177,10 +177,7 @@ pub(super) async fn update_own_account(
 }
 
 fn show_error(page_context: &PageContext, problem: Problem) -> Result<Response, Problem> {
-    if problem.status().is_server_error() {
-        return Err(problem);
-    }
-    page_context.render_with_status(problem.status(), &build_page(page_context, Some(&problem), None)?)
+    page_context.reject(problem, |problem| build_page(page_context, Some(&problem), None))
 }
 
 /// Form that ends one session or all other sessions.

@@ -84,11 +84,8 @@ impl RecoveryKind {
             matches!(self, Self::Password),
         ) {
             Ok(()) => page_context.render(&self.build_page(page_context, form, true, None)),
-            Err(problem) if problem.status().is_server_error() => Err(problem),
-            Err(problem) => page_context.render_with_status(
-                problem.status(),
-                &self.build_page(page_context, form, false, Some(&problem)),
-            ),
+            Err(problem) => page_context
+                .reject(problem, |problem| Ok(self.build_page(page_context, form, false, Some(&problem)))),
         }
     }
 }
@@ -189,15 +186,13 @@ pub(crate) async fn set_new_password(
     let NewPasswordForm { token, password } = posted.form;
     match authentication::reset_password(&page_context.context(), request, &token, password).await {
         Ok(step) => continue_sign_in(&page_context, &headers, step, "/account?saved=password"),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let page = NewPasswordPage {
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(NewPasswordPage {
                 frame: page_context.layout(NavItem::SignIn),
                 problem: Some(ProblemView::new(&problem)),
                 token,
                 is_over: problem.code() == kinds::LINK_OVER.code,
-            };
-            page_context.render_with_status(problem.status(), &page)
-        }
+            })
+        }),
     }
 }

@@ -59,7 +59,7 @@ fn build_page(
         };
     Ok(TwoFactorPage {
         frame: page_context.layout(NavItem::Account),
-        problem: problem.map(ProblemView::for_form),
+        problem: problem.map(ProblemView::new),
         request: random_token(),
         is_enabled,
         is_confirming: false,
@@ -123,10 +123,9 @@ pub(crate) async fn change_settings(
         page_context.render(&build_page(&page_context, None, codes)?)
     };
     match Box::pin(changed).await {
-        Err(problem) if !problem.status().is_server_error() => {
-            let page = build_page(&page_context, Some(&problem), Vec::new())?;
-            page_context.render_with_status(problem.status(), &TwoFactorPage { is_confirming, ..page })
-        }
-        response => response,
+        Ok(response) => Ok(response),
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(TwoFactorPage { is_confirming, ..build_page(&page_context, Some(&problem), Vec::new())? })
+        }),
     }
 }

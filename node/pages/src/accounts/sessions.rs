@@ -140,33 +140,31 @@ pub(crate) async fn sign_in(
     let SignInForm { email, password, then } = posted.form;
     let is_known = |email: &str| cookies::is_known_browser(&page_context.app, &headers, email);
     match authentication::sign_in(&page_context.context(), request, &email, password, &is_known).await {
-        Err(problem) if !problem.status().is_server_error() => {
-            reject_sign_in(&page_context, &problem, email, &then)
-        }
-        step => continue_sign_in(&page_context, &headers, step?, &then),
+        Ok(step) => continue_sign_in(&page_context, &headers, step, &then),
+        Err(problem) => reject_sign_in(&page_context, problem, email, &then),
     }
 }
 
 fn reject_sign_in(
     page_context: &PageContext,
-    problem: &Problem,
+    problem: Problem,
     email: String,
     then: &str,
 ) -> Result<Response, Problem> {
-    let view = match problem.code() == kinds::LINK_OVER.code {
-        true => {
-            ProblemView::with_words(problem, page_context.texts().t("two-factor-start-over").into_owned())
-        }
-        false => ProblemView::new(problem),
-    };
-    let page = SignInPage {
-        frame: page_context.layout_for_path(NavItem::SignIn, then),
-        problem: Some(view),
-        then: safe_redirect_path(then).to_owned(),
-        email,
-        sends_mail: page_context.app.settings().cluster.mail.is_enabled(),
-    };
-    page_context.render_with_status(problem.status(), &page)
+    page_context.reject(problem, |problem| {
+        let view = if problem.code() == kinds::LINK_OVER.code {
+            ProblemView::with_words(&problem, page_context.texts().t("two-factor-start-over").into_owned())
+        } else {
+            ProblemView::new(&problem)
+        };
+        Ok(SignInPage {
+            frame: page_context.layout_for_path(NavItem::SignIn, then),
+            problem: Some(view),
+            then: safe_redirect_path(then).to_owned(),
+            email,
+            sends_mail: page_context.app.settings().cluster.mail.is_enabled(),
+        })
+    })
 }
 
 fn ask_for_code(page_context: &PageContext, link: &AccountLink, then: &str) -> Result<Response, Problem> {
@@ -200,16 +198,17 @@ pub(crate) async fn finish_sign_in(
     let request = SessionRequest { key, secret, agent: user_agent(&headers), code };
     match authentication::finish_sign_in(&page_context.context(), request, &token, &is_known).await {
         Ok(session) => continue_sign_in(&page_context, &headers, Ok(session), &then),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) if problem.code() == kinds::LINK_OVER.code => {
-            reject_sign_in(&page_context, &problem, String::new(), &then)
+            reject_sign_in(&page_context, problem, String::new(), &then)
         }
-        Err(problem) => {
-            let (frame, view) =
-                (page_context.layout_for_path(NavItem::SignIn, &then), Some(ProblemView::new(&problem)));
-            let then = safe_redirect_path(&then).to_owned();
-            page_context.render_with_status(problem.status(), &CodePage { frame, problem: view, then, token })
-        }
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(CodePage {
+                frame: page_context.layout_for_path(NavItem::SignIn, &then),
+                problem: Some(ProblemView::new(&problem)),
+                then: safe_redirect_path(&then).to_owned(),
+                token,
+            })
+        }),
     }
 }
 
@@ -291,9 +290,9 @@ pub(crate) async fn sign_up(
     };
     match step.await {
         Ok(step) => continue_sign_in(&page_context, &headers, step, &posted.form.then),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => page_context
-            .render_with_status(problem.status(), &posted.form.page_with_error(&page_context, &problem)),
+        Err(problem) => {
+            page_context.reject(problem, |problem| Ok(posted.form.page_with_error(&page_context, &problem)))
+        }
     }
 }
 

@@ -91,11 +91,7 @@ pub(crate) async fn send_verification_code(
     let typed = posted.form.number;
     match preferences::send_verification_code(&page_context.context(), &typed).await {
         Ok(()) => Ok(redirect_to(PAGE_PATH)),
-        Err(problem) => show_rejected_form(
-            &page_context,
-            problem,
-            PreferencesPage { typed, ..build_page(&page_context)? },
-        ),
+        Err(problem) => show_rejected_form(&page_context, problem, Some(typed)),
     }
 }
 
@@ -111,7 +107,7 @@ pub(crate) async fn verify_phone_number(
 ) -> Result<Response, Problem> {
     match preferences::verify_code(&page_context.context(), &posted.form.code).await {
         Ok(()) => Ok(redirect_to(SAVED_REDIRECT_PATH)),
-        Err(problem) => show_rejected_form(&page_context, problem, build_page(&page_context)?),
+        Err(problem) => show_rejected_form(&page_context, problem, None),
     }
 }
 
@@ -127,15 +123,16 @@ pub(crate) async fn remove_phone_number(
 fn show_rejected_form(
     page_context: &PageContext,
     problem: Problem,
-    page: PreferencesPage,
+    typed_number: Option<String>,
 ) -> Result<Response, Problem> {
-    if problem.status().is_server_error() {
-        return Err(problem);
-    }
-    page_context.render_with_status(
-        problem.status(),
-        &PreferencesPage { problem: Some(ProblemView::new(&problem)), ..page },
-    )
+    page_context.reject(problem, |problem| {
+        let mut page = build_page(page_context)?;
+        page.problem = Some(ProblemView::new(&problem));
+        if let Some(number) = typed_number {
+            page.typed = number;
+        }
+        Ok(page)
+    })
 }
 
 fn build_page(page_context: &PageContext) -> Result<PreferencesPage, Problem> {

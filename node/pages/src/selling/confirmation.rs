@@ -92,7 +92,7 @@ pub(crate) async fn correct_email(
         }
         let current = app.selling.order_with_receipt(id)?;
         return if current.is_some_and(|current| can_correct(&page_context, &current.order)) {
-            show_booking_with_problem(&page_context, id, &problem)
+            show_booking_with_problem(&page_context, id, problem)
         } else {
             // The proof's cookie expires after an hour, so the buyer can get here, too. The booking page checks access.
             Ok(redirect_to(&format!("/bookings/{id}?notice=not-corrected")))

@@ -105,17 +105,15 @@ pub(crate) async fn show_balance(
 ) -> Result<Response, Problem> {
     let mut page = empty_page(&page_context, id)?;
     let BalanceForm { code, pin } = &posted.form;
-    let mut status = StatusCode::OK;
     match card_balance(&page_context.context(), id, &with_pin(code, pin)) {
-        Ok(state) => page.found = Some(CardView::new(&page_context, &state)),
-        Err(problem) if problem.status().is_client_error() => {
-            status = problem.status();
-            page.code.clone_from(code);
-            page.problem = Some(ProblemView::new(&problem));
+        Ok(state) => {
+            page.found = Some(CardView::new(&page_context, &state));
+            page_context.render_with_status(StatusCode::OK, &page)
         }
-        Err(problem) => return Err(problem),
+        Err(problem) => page_context.reject(problem, |problem| {
+            Ok(BalancePage { code: code.clone(), problem: Some(ProblemView::new(&problem)), ..page })
+        }),
     }
-    page_context.render_with_status(status, &page)
 }
 
 fn empty_page(page_context: &PageContext, id: VenueId) -> Result<BalancePage, Problem> {

@@ -174,8 +174,7 @@ pub(crate) async fn join_waitlist(
 ) -> Result<Response, Problem> {
     match use_cases::request_notification(&page_context.context(), id, posted.form.email.as_deref()).await {
         Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => show_rejected_form(&page_context, id, &problem),
+        Err(problem) => show_rejected_form(&page_context, id, problem),
     }
 }
 
@@ -183,12 +182,11 @@ pub(crate) async fn join_waitlist(
 pub(super) fn show_rejected_form(
     page_context: &PageContext,
     id: PerformanceId,
-    problem: &Problem,
+    problem: Problem,
 ) -> Result<Response, Problem> {
-    page_context.render_with_status(
-        problem.status(),
-        &build_page(page_context, id, Some(problem), false, &LinkedCode::default())?,
-    )
+    page_context.reject(problem, |problem| {
+        build_page(page_context, id, Some(&problem), false, &LinkedCode::default())
+    })
 }
 
 /// Shows the seat map as a step of an exchange. The caller has checked that the visitor may choose this performance.

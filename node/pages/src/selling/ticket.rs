@@ -395,24 +395,17 @@ fn redirect_or_show_error(
     id: TicketId,
     done: Result<(), Problem>,
 ) -> Result<Response, Problem> {
-    let problem = match done {
-        Ok(()) => return Ok(redirect_to(&format!("/tickets/{id}"))),
-        Err(problem) if problem.status().is_server_error() => return Err(problem),
-        Err(problem) => problem,
-    };
-    match LoadedTicket::load(page_context, id)? {
+    let Err(problem) = done else { return Ok(redirect_to(&format!("/tickets/{id}"))) };
+    page_context.reject(problem, |problem| match LoadedTicket::load(page_context, id)? {
         Some(loaded)
             if loaded.caller_access(page_context, &page_context.credentials())
                 == Some(TicketRole::Holder) =>
         {
-            page_context.render_with_status(
-                problem.status(),
-                &build_ticket_page(page_context, &loaded, Some(&problem))?,
-            )
+            build_ticket_page(page_context, &loaded, Some(&problem))
         }
         // Once the recipient has accepted, the sender no longer has access to the ticket.
         Some(_) | None => Err(problem),
-    }
+    })
 }
 
 /// Serves the ticket as PDF.

@@ -92,8 +92,7 @@ pub(crate) async fn join(
     match use_cases::add_party(&page_context.context(), id, request, secret).await {
         Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
         Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => show_rejected_form(&page_context, id, &problem),
+        Err(problem) => show_rejected_form(&page_context, id, problem),
     }
 }
 
@@ -130,12 +129,8 @@ pub(crate) async fn confirm(
     match use_cases::confirm_party(&page_context.context(), id, parse_confirmation(&posted.form.token)?).await
     {
         Ok(token) => Ok(redirect_to(&entry_path(id, token))),
-        Err(problem)
-            if problem.status().is_server_error() || problem.code() == kinds::WAITLIST_ENTRY_ENDED.code =>
-        {
-            Err(problem)
-        }
-        Err(problem) => show_rejected_form(&page_context, id, &problem),
+        Err(problem) if problem.code() == kinds::WAITLIST_ENTRY_ENDED.code => Err(problem),
+        Err(problem) => show_rejected_form(&page_context, id, problem),
     }
 }
 

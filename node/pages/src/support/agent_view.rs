@@ -188,7 +188,7 @@ async fn build_page(
     };
     Ok(AgentConversationPage {
         frame: page_context.layout(NavItem::Support),
-        problem: problem.map(ProblemView::for_form),
+        problem: problem.map(ProblemView::new),
         id: id.to_string(),
         subject: known.subject.clone(),
         status: conversation_badge(texts, known.state),

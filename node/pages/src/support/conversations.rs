@@ -240,7 +240,7 @@ async fn build_new_conversation_page(
     NewConversationPage {
         frame: page_context
             .layout_for_path(NavItem::Elsewhere, &format!("/performances/{}", form.performance)),
-        problem: problem.map(ProblemView::for_form),
+        problem: problem.map(ProblemView::new),
         form,
         bookings,
         is_partial,
@@ -332,7 +332,7 @@ async fn build_page(
     };
     Ok(ConversationPage {
         frame: page_context.layout(NavItem::Elsewhere),
-        problem: problem.map(ProblemView::for_form),
+        problem: problem.map(ProblemView::new),
         id: id.to_string(),
         subject: known.subject.clone(),
         status: conversation_badge(page_context.texts(), known.state),

@@ -40,9 +40,11 @@ pub(crate) struct ProblemText {
 
 impl ProblemView {
     pub(crate) fn new(problem: &Problem) -> Self {
+        // The form is shown again with a fresh idempotency key, so the visitor can submit it once more.
+        let code = if problem.code() == kinds::KEY_REUSED.code { "sent-before" } else { problem.code() };
         Self {
             kind: "bad",
-            code: problem.code(),
+            code,
             title: problem.title(),
             words: problem.message(),
             is_search: false,
@@ -50,16 +52,6 @@ impl ProblemView {
             restriction: problem.extension("restriction").and_then(|name| name.as_str()).map(str::to_owned),
             card_use: problem.extension("card_use").and_then(|name| name.as_str()).map(str::to_owned),
         }
-    }
-
-    /// Like `new`, for a form that is shown again with a fresh idempotency key. A reused key is reported as
-    /// "already submitted".
-    pub(crate) fn for_form(problem: &Problem) -> Self {
-        let mut view = Self::new(problem);
-        if view.code == kinds::KEY_REUSED.code {
-            view.code = "sent-before";
-        }
-        view
     }
 
     /// Like `new`, for search errors. Omits the parameter name, which visitors never see.

@@ -364,7 +364,23 @@ impl PageContext {
         Ok(self.with_language_headers(Html(streaming::streamed_body(ends, batches, write))))
     }
 
-    /// Renders a page with an error status, after its form was rejected.
+    /// Shows a rejected form again, with the problem's status. `build_page` adds the problem to the form's page.
+    ///
+    /// # Errors
+    /// Passes on a server error, which different input would not fix.
+    pub(crate) fn reject<P: Template>(
+        &self,
+        problem: Problem,
+        build_page: impl FnOnce(Problem) -> Result<P, Problem>,
+    ) -> Result<Response, Problem> {
+        let status = problem.status();
+        if status.is_server_error() {
+            return Err(problem);
+        }
+        self.render_with_status(status, &build_page(problem)?)
+    }
+
+    /// Renders a page with the given status, and without an `ETag`.
     ///
     /// # Errors
     /// See [`render`](Self::render).

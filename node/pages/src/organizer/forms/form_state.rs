@@ -85,7 +85,7 @@ impl FormState {
 
     /// Returns the form-level error for display.
     pub(in crate::organizer) fn problem_view(&self) -> Option<ProblemView> {
-        self.problem.as_ref().map(ProblemView::for_form)
+        self.problem.as_ref().map(ProblemView::new)
     }
 
     /// Returns the result of a write, or `None` after recording a rejection in the form. `field_of` maps a

@@ -109,12 +109,12 @@ pub(in crate::organizer) async fn submit_announcement(
             let preview = Some(AnnouncementPreview { subject, lines, recipients, request: random_token() });
             organizer.render(&AnnouncementPage { preview, ..build_page(&organizer, &details, form)? })
         }
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
-            let view = Some(ProblemView::new(&problem));
-            let page = AnnouncementPage { problem: view, ..build_page(&organizer, &details, form)? };
-            organizer.render_with_status(problem.status(), &page)
-        }
+        Err(problem) => organizer.reject(problem, |problem| {
+            Ok(AnnouncementPage {
+                problem: Some(ProblemView::new(&problem)),
+                ..build_page(&organizer, &details, form)?
+            })
+        }),
     }
 }
 

@@ -75,13 +75,12 @@ pub(in crate::organizer) async fn change_room(
     let fields = &posted.form;
     match apply_form(&organizer.page_context, id, fields).await {
         Ok(()) => Ok(redirect_to(&format!("/organizer/performances/{id}/waiting-room"))),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => {
+        Err(problem) => organizer.reject(problem, |problem| {
             let mut page = build_page(&organizer, id)?;
             page.problem = Some(translate_problem(organizer.texts(), &problem));
             page.restore_input(fields);
-            organizer.render_with_status(problem.status(), &page)
-        }
+            Ok(page)
+        }),
     }
 }
 

@@ -115,7 +115,7 @@ pub(in crate::organizer) async fn add_endpoint(
         Ok(endpoint) => show_secret(&organizer, &endpoint),
         Err(problem) if problem.status().is_server_error() => Err(problem),
         Err(problem) => {
-            let page = build_list_page(&organizer, Some(ProblemView::for_form(&problem)), form).await?;
+            let page = build_list_page(&organizer, Some(ProblemView::new(&problem)), form).await?;
             organizer.render_with_status(problem.status(), &page)
         }
     }
@@ -143,7 +143,7 @@ pub(in crate::organizer) async fn submit_endpoint_action(
         Err(problem) if problem.status().is_client_error() => {
             let endpoint = use_cases::find(&organizer.context(), organizer.grant.organization, id).await?;
             let page = build_endpoint_page(&organizer, &endpoint, &EndpointPageQuery::default())?;
-            let page = EndpointPage { problem: Some(ProblemView::for_form(&problem)), ..page };
+            let page = EndpointPage { problem: Some(ProblemView::new(&problem)), ..page };
             organizer.render_with_status(problem.status(), &page)
         }
         result => result,

@@ -58,7 +58,6 @@ fn redirect_or_show_error(
 ) -> Result<Response, Problem> {
     match done {
         Ok(()) => Ok(redirect_to(&format!("/bookings/{}#{id}", id.order()))),
-        Err(problem) if problem.status().is_server_error() => Err(problem),
-        Err(problem) => show_booking_with_problem(page_context, id.order(), &problem),
+        Err(problem) => show_booking_with_problem(page_context, id.order(), problem),
     }
 }

@@ -155,12 +155,14 @@ pub(crate) async fn show_booking(
 pub(crate) fn show_booking_with_problem(
     page_context: &PageContext,
     id: OrderId,
-    problem: &Problem,
+    problem: Problem,
 ) -> Result<Response, Problem> {
-    let (stored, role) = load_visible_order(page_context, id)?;
-    let mut page = BookingPage::new(page_context, &stored.order, role, NavigationSource::Usual)?;
-    page.problem = Some(ProblemView::new(problem));
-    page_context.render_with_status(problem.status(), &page)
+    page_context.reject(problem, |problem| {
+        let (stored, role) = load_visible_order(page_context, id)?;
+        let mut page = BookingPage::new(page_context, &stored.order, role, NavigationSource::Usual)?;
+        page.problem = Some(ProblemView::new(&problem));
+        Ok(page)
+    })
 }
 
 /// Loads an order and the caller's relationship to it. Fails as not found if the caller may not see it.

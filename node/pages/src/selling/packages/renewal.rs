@@ -225,9 +225,9 @@ impl RenewalOffer {
                 let holds: Vec<_> = placed.iter().map(|(_performance, placed)| placed.hold).collect();
                 Ok(redirect_to(&checkout_path(&holds)))
             }
-            Err(problem) if problem.status().is_server_error() => Err(problem),
-            Err(problem) => page_context
-                .render_with_status(problem.status(), &self.build_page(page_context, Some(&problem))?),
+            Err(problem) => {
+                page_context.reject(problem, |problem| self.build_page(page_context, Some(&problem)))
+            }
         }
     }
 
