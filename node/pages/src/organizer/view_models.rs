@@ -31,10 +31,10 @@ impl Breadcrumb {
     /// Returns the breadcrumbs of the pages below a performance.
     pub(super) fn performance_trail(
         localizer: &Localizer,
-        showing: &PerformanceDetails,
+        details: &PerformanceDetails,
         when: &FormattedTime,
     ) -> Vec<Self> {
-        let (event, performance) = (&showing.event, &showing.performance);
+        let (event, performance) = (&details.event, &details.performance);
         vec![
             Self::dashboard(localizer),
             Self::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),

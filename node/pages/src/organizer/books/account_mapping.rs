@@ -61,21 +61,21 @@ pub(in crate::organizer) async fn submit_mapping(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
-    let mut filled = FormState::from_submission(&posted);
-    let mapping = read_form(&posted.form, &mut filled.faulty);
+    let mut form_state = FormState::from_submission(&posted);
+    let mapping = read_form(&posted.form, &mut form_state.faulty);
     // Blank rows are dropped, so the others are renumbered to match the pointers of the errors.
-    filled.fields = to_fields(&mapping);
+    form_state.fields = to_fields(&mapping);
     for name in DATEV_FIELDS {
-        filled.fields.map_values(name, |_parsed| posted.form.get(name));
+        form_state.fields.map_values(name, |_parsed| posted.form.get(name));
     }
-    if filled.faulty.is_empty() {
+    if form_state.faulty.is_empty() {
         let result =
             save_mapping(&context.caller, posted.idempotency_key(), context.record.id, &mapping).await;
-        if filled.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {
+        if form_state.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {
             return Ok(redirect_to("/organizer/account-mapping?saved"));
         }
     }
-    context.organizer.show_rejected_form(&filled, &build_page(&context, &filled, mapping.rates.len()))
+    context.organizer.show_rejected_form(&form_state, &build_page(&context, &form_state, mapping.rates.len()))
 }
 
 fn read_form(form: &FormValues, errors: &mut FieldErrors) -> AccountMappingForm {
@@ -109,7 +109,11 @@ fn read_form(form: &FormValues, errors: &mut FieldErrors) -> AccountMappingForm 
 }
 
 /// Builds the page with two blank rows after the `rate_count` filled ones.
-fn build_page(context: &OrganizationContext, filled: &FormState, rate_count: usize) -> AccountMappingPage {
+fn build_page(
+    context: &OrganizationContext,
+    form_state: &FormState,
+    rate_count: usize,
+) -> AccountMappingPage {
     let localizer = &context.organizer.localizer;
     let programs = [("", "–"), ("xero", "Xero"), ("quickbooks", "QuickBooks Online"), ("datev", "DATEV")];
     let programs = programs.into_iter().map(|(value, label)| FieldOption::new(value, label)).collect();
@@ -142,9 +146,9 @@ fn build_page(context: &OrganizationContext, filled: &FormState, rate_count: usi
         frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::new("/organizer/accounting", localizer.t("accounting-title"))],
         heading: localizer.t("mapping-title"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         is_saved: false,
-        mapping_form: context.form(routes::ORGANIZER_ACCOUNT_MAPPING.path, groups, filled),
+        mapping_form: context.form(routes::ORGANIZER_ACCOUNT_MAPPING.path, groups, form_state),
     }
 }
 

@@ -88,13 +88,13 @@ pub(in crate::organizer) async fn submit_statement(
     let context = StatementContext::authorize(page_context, &posted.form)?;
     let (caller, organization) = (context.page_context.context(), context.grant.organization);
     let result = apply_form(&caller, posted.idempotency_key(), organization, &posted.form).await;
-    let mut filled = FormState::from_submission(&posted);
-    if let Some(day) = filled.record_result(result, first_pointer_segment)? {
+    let mut form_state = FormState::from_submission(&posted);
+    if let Some(day) = form_state.record_result(result, first_pointer_segment)? {
         let (path, from, to) = (context.path(), day.first_of_month(), day.last_of_month());
         return Ok(redirect_to(&format!("{path}?organization={organization}&from={from}&to={to}&saved")));
     }
-    let status = filled.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
-    context.render(status, &filled, None).await
+    let status = form_state.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
+    context.render(status, &form_state, None).await
 }
 
 async fn apply_form(
@@ -154,13 +154,15 @@ impl StatementContext {
     async fn render(
         &self,
         status: StatusCode,
-        filled: &FormState,
+        form_state: &FormState,
         first: Option<StatementPosition>,
     ) -> Result<Response, Problem> {
         let (caller, localizer, organization) =
             (self.page_context.context(), &self.localizer, self.grant.organization);
-        let days =
-            ReportPeriod { from: filled.fields.get_non_empty("from"), to: filled.fields.get_non_empty("to") };
+        let days = ReportPeriod {
+            from: form_state.fields.get_non_empty("from"),
+            to: form_state.fields.get_non_empty("to"),
+        };
         let mut list =
             statements::list_entries(&caller, organization, &None, &days, first, PAGE_SIZE).await?;
         let next = list.next.take().and_then(encode_cursor);
@@ -184,12 +186,12 @@ impl StatementContext {
             frame: self.page_context.layout(section),
             trail: vec![parent],
             heading: localizer.t("statement-title"),
-            problem: filled.problem_view(),
+            problem: form_state.problem_view(),
             here: path,
             organization,
             seller_name: organization_name(&self.page_context, organization),
-            is_saved: filled.fields.contains("saved"),
-            entry_form: (may_record && !books.venues.is_empty()).then(|| self.entry_form(&books, filled)),
+            is_saved: form_state.fields.contains("saved"),
+            entry_form: (may_record && !books.venues.is_empty()).then(|| self.entry_form(&books, form_state)),
             from,
             to,
             warnings,
@@ -201,7 +203,7 @@ impl StatementContext {
         self.page_context.render_with_status(status, &page)
     }
 
-    fn entry_form(&self, books: &Books, filled: &FormState) -> FormView {
+    fn entry_form(&self, books: &Books, form_state: &FormState) -> FormView {
         let (localizer, guests) = (&self.localizer, statements::guests(books));
         let mut offered = statements::manual_kinds(self.grant.organization, "");
         offered.retain(|kind| {
@@ -242,7 +244,7 @@ impl StatementContext {
         }
         let group =
             FieldGroup::new(localizer.t("statement-record"), fields).with_hint(localizer.t("statement-hint"));
-        FormView::new(localizer, self.path().to_owned(), vec![group], filled)
+        FormView::new(localizer, self.path().to_owned(), vec![group], form_state)
             .with_hidden_field("organization", self.grant.organization.to_string())
     }
 

@@ -136,23 +136,25 @@ pub(in crate::organizer) async fn submit_form(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
-    let mut filled = FormState::from_submission(&posted);
-    let mut page = BulkEditPage::new(&organizer, &event, &filled.fields);
-    let Some(selection) = Selection::load(&organizer, id, &filled.fields) else {
+    let mut form_state = FormState::from_submission(&posted);
+    let mut page = BulkEditPage::new(&organizer, &event, &form_state.fields);
+    let Some(selection) = Selection::load(&organizer, id, &form_state.fields) else {
         return page.reject_selection(&organizer);
     };
-    if filled.fields.contains("edit") {
-        page.add_form(&organizer, id, &selection, &filled);
+    if form_state.fields.contains("edit") {
+        page.add_form(&organizer, id, &selection, &form_state);
         return organizer.render(&page);
     }
-    let Some(change) = bulk_kinds::parse_change(&organizer, &selection.editable, &mut filled).await? else {
-        page.add_form(&organizer, id, &selection, &filled);
-        return organizer.show_rejected_form(&filled, &page);
+    let Some(change) = bulk_kinds::parse_change(&organizer, &selection.editable, &mut form_state).await?
+    else {
+        page.add_form(&organizer, id, &selection, &form_state);
+        return organizer.show_rejected_form(&form_state, &page);
     };
-    if filled.fields.contains("confirm") {
-        page.apply(&organizer, &selection, &change, &filled.fields, posted.content_idempotency_key()).await;
+    if form_state.fields.contains("confirm") {
+        page.apply(&organizer, &selection, &change, &form_state.fields, posted.content_idempotency_key())
+            .await;
     } else {
-        page.preview(&organizer, &selection, &change, &filled.fields).await;
+        page.preview(&organizer, &selection, &change, &form_state.fields).await;
     }
     page.rows.extend(selection.unavailable_rows(&organizer.localizer));
     organizer.render(&page)
@@ -270,13 +272,14 @@ impl BulkEditPage {
         organizer: &OrganizerContext,
         event: EventId,
         selection: &Selection,
-        filled: &FormState,
+        form_state: &FormState,
     ) {
         let localizer = &organizer.localizer;
-        let sources = source_options(organizer, event, selection, filled.fields.get("source").parse().ok());
-        let group = bulk_kinds::field_group(organizer, &selection.editable, sources, &filled.fields);
-        let mut form = FormView::new(localizer, self.action(), vec![group], filled);
-        for (name, value) in filled.fields.iter() {
+        let sources =
+            source_options(organizer, event, selection, form_state.fields.get("source").parse().ok());
+        let group = bulk_kinds::field_group(organizer, &selection.editable, sources, &form_state.fields);
+        let mut form = FormView::new(localizer, self.action(), vec![group], form_state);
+        for (name, value) in form_state.fields.iter() {
             if [SELECTED, "change", "currency", "category", "concession"].contains(&name) {
                 form = form.with_hidden_field(name, value);
             }

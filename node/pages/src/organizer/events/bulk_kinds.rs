@@ -103,17 +103,17 @@ pub(in crate::organizer) fn field_group(
 pub(in crate::organizer) async fn parse_change(
     organizer: &OrganizerContext,
     selected: &[PerformanceDetails],
-    filled: &mut FormState,
+    form: &mut FormState,
 ) -> Result<Option<Change>, Problem> {
-    let change = match ChangeKind::from_fields(&filled.fields) {
-        ChangeKind::Prices => Some(Change::Terms(parse_prices(organizer, selected, filled))),
-        ChangeKind::List => parse_list(filled).map(Change::List),
-        ChangeKind::Policy => Some(Change::Terms(parse_policy(&organizer.localizer, filled))),
-        ChangeKind::Rules => parse_rules(organizer, filled)?.map(Change::Rules),
-        ChangeKind::Kills => parse_kills(organizer, selected, filled).await?.map(Change::Kills),
-        ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(filled) }),
+    let change = match ChangeKind::from_fields(&form.fields) {
+        ChangeKind::Prices => Some(Change::Terms(parse_prices(organizer, selected, form))),
+        ChangeKind::List => parse_list(form).map(Change::List),
+        ChangeKind::Policy => Some(Change::Terms(parse_policy(&organizer.localizer, form))),
+        ChangeKind::Rules => parse_rules(organizer, form)?.map(Change::Rules),
+        ChangeKind::Kills => parse_kills(organizer, selected, form).await?.map(Change::Kills),
+        ChangeKind::Cancel => Some(Change::Cancel { reason: parse_reason(form) }),
     };
-    Ok(change.filter(|_change| filled.faulty.is_empty()))
+    Ok(change.filter(|_change| form.faulty.is_empty()))
 }
 
 fn parse_list(state: &mut FormState) -> Option<ListChange> {
@@ -122,43 +122,43 @@ fn parse_list(state: &mut FormState) -> Option<ListChange> {
     Some(ListChange { choice, keeps_overrides: state.fields.contains("keep_overrides") })
 }
 
-fn parse_rules(organizer: &OrganizerContext, filled: &mut FormState) -> Result<Option<RulesCopy>, Problem> {
-    let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
-        filled.faulty.add("source", "must not be empty");
+fn parse_rules(organizer: &OrganizerContext, form: &mut FormState) -> Result<Option<RulesCopy>, Problem> {
+    let Ok(id) = form.fields.get("source").parse::<PerformanceId>() else {
+        form.faulty.add("source", "must not be empty");
         return Ok(None);
     };
-    let copy = RulesCopy::new(organizer.load_performance(id)?, &filled.fields.get_all("rule"));
+    let copy = RulesCopy::new(organizer.load_performance(id)?, &form.fields.get_all("rule"));
     if copy.is_none() {
-        filled.faulty.add("rule", organizer.localizer.t("rules-fault-none-chosen"));
+        form.faulty.add("rule", organizer.localizer.t("rules-fault-none-chosen"));
     }
     Ok(copy)
 }
 
-fn parse_reason(filled: &mut FormState) -> String {
-    let (reason, mut faults) = (strip_invisible(&filled.fields.get("reason")), FieldFaults::default());
+fn parse_reason(form: &mut FormState) -> String {
+    let (reason, mut faults) = (strip_invisible(&form.fields.get("reason")), FieldFaults::default());
     if reason.trim().is_empty() {
         faults.add("/reason", "must not be empty");
     }
     faults.check_text("/reason", &reason, REASON_CHARS_MAX);
-    filled.faulty.add_faults(faults, first_pointer_segment);
+    form.faulty.add_faults(faults, first_pointer_segment);
     reason
 }
 
 async fn parse_kills(
     organizer: &OrganizerContext,
     selected: &[PerformanceDetails],
-    filled: &mut FormState,
+    form: &mut FormState,
 ) -> Result<Option<KillCopy>, Problem> {
-    let (app, reason) = (&organizer.app, parse_reason(filled));
-    let Ok(id) = filled.fields.get("source").parse::<PerformanceId>() else {
-        filled.faulty.add("source", "must not be empty");
+    let (app, reason) = (&organizer.app, parse_reason(form));
+    let Ok(id) = form.fields.get("source").parse::<PerformanceId>() else {
+        form.faulty.add("source", "must not be empty");
         return Ok(None);
     };
     let source = organizer.load_performance(id)?;
     let killed = read_kills(app, id, None).await?.killed;
     if killed.is_empty() || killed.len() > COPIED_SEATS_MAX {
         let most = organizer.localizer.format_number(COPIED_SEATS_MAX as u64);
-        filled.faulty.add("source", organizer.localizer.with("bulk-fault-source", "most", &most));
+        form.faulty.add("source", organizer.localizer.with("bulk-fault-source", "most", &most));
         return Ok(None);
     }
     Ok(Some(KillCopy::new(app, &source.performance, &killed, selected, reason)?))

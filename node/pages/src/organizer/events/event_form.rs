@@ -49,8 +49,9 @@ struct EventFormPage {
 
 /// Shows the form for a new event.
 pub(in crate::organizer) async fn show_new_event(organizer: OrganizerContext) -> Result<Response, Problem> {
-    let filled = FormState::from_fields(FormValues::from_pairs([("kind", default_kind(&organizer).word())]));
-    organizer.render(&build_new_page(&organizer, &filled))
+    let form_state =
+        FormState::from_fields(FormValues::from_pairs([("kind", default_kind(&organizer).word())]));
+    organizer.render(&build_new_page(&organizer, &form_state))
 }
 
 /// Returns the kind of the seller's newest event, or else the kind that suits its first venue.
@@ -75,34 +76,34 @@ pub(in crate::organizer) async fn create_event(
     organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let mut filled = FormState::from_submission(&posted);
-    let key = filled.fields.get_non_empty("key");
+    let mut form_state = FormState::from_submission(&posted);
+    let key = form_state.fields.get_non_empty("key");
     let as_draft = organizer.is_route(&routes::ORGANIZER_DRAFTS_POST);
-    let action = parse_event_form(&organizer.localizer, &mut filled)
+    let action = parse_event_form(&organizer.localizer, &mut form_state)
         .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
-    let note = parse_note(&mut filled);
-    if let Some(action) = action.filter(|_action| filled.faulty.is_empty()) {
+    let note = parse_note(&mut form_state);
+    if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
         let result = organizer.writer.create_event(posted.idempotency_key(), action, note).await;
-        if let Some(id) = filled.record_result(result, field_for_pointer)? {
+        if let Some(id) = form_state.record_result(result, field_for_pointer)? {
             return Ok(redirect_to(&format!("/organizer/events/{id}")));
         }
     }
-    organizer.show_rejected_form(&filled, &build_new_page(&organizer, &filled))
+    organizer.show_rejected_form(&form_state, &build_new_page(&organizer, &form_state))
 }
 
-fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> EventFormPage {
+fn build_new_page(organizer: &OrganizerContext, form_state: &FormState) -> EventFormPage {
     let localizer = &organizer.localizer;
     let form = FormView::new(
         localizer,
         "/organizer/events/new".to_owned(),
-        visible_groups(localizer, true, &filled.fields),
-        filled,
+        visible_groups(localizer, true, &form_state.fields),
+        form_state,
     );
     EventFormPage {
         frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("org-event-new"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         form: form.with_submit_label(localizer.t("org-event-make")).with_cancel_link("/organizer/events"),
         is_draft: organizer.is_route(&routes::ORGANIZER_DRAFTS)
             || organizer.is_route(&routes::ORGANIZER_DRAFTS_POST),
@@ -130,22 +131,22 @@ pub(in crate::organizer) async fn update_event(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
-    let mut filled = FormState::from_submission(&posted);
-    let version = filled.version();
-    let action = parse_event_form(&organizer.localizer, &mut filled).map(|facts| Action::UpdateEvent {
+    let mut form_state = FormState::from_submission(&posted);
+    let version = form_state.version();
+    let action = parse_event_form(&organizer.localizer, &mut form_state).map(|facts| Action::UpdateEvent {
         event: id,
         version,
         facts,
     });
-    let notes = parse_note(&mut filled).into_iter().collect();
-    if let Some(action) = action.filter(|_action| filled.faulty.is_empty()) {
+    let notes = parse_note(&mut form_state).into_iter().collect();
+    if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
         let result = organizer.writer.write_with_notes(posted.idempotency_key(), action, notes).await;
-        if filled.record_result(result, field_for_pointer)?.is_some() {
+        if form_state.record_result(result, field_for_pointer)?.is_some() {
             return Ok(redirect_to(&format!("/organizer/events/{id}")));
         }
     }
-    filled.refresh_after_conflict(event_to_fields(&organizer, &event));
-    organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled))
+    form_state.refresh_after_conflict(event_to_fields(&organizer, &event));
+    organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &event, &form_state))
 }
 
 /// Copies an event as a draft, and opens the copy's form.
@@ -166,22 +167,22 @@ pub(in crate::organizer) async fn delete_event(
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
     let result = organizer.writer.delete_event(posted.idempotency_key(), id, None, true).await;
-    let mut filled = FormState::from_fields(event_to_fields(&organizer, &event));
-    match filled.record_result(result, field_for_pointer)? {
+    let mut form_state = FormState::from_fields(event_to_fields(&organizer, &event));
+    match form_state.record_result(result, field_for_pointer)? {
         Some(()) => Ok(redirect_to("/organizer/events")),
-        None => organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &event, &filled)),
+        None => organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &event, &form_state)),
     }
 }
 
-fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormState) -> EventFormPage {
+fn build_edit_page(organizer: &OrganizerContext, event: &Event, form_state: &FormState) -> EventFormPage {
     let localizer = &organizer.localizer;
     let here = format!("/organizer/events/{}", event.id);
     let dates = organizer.app.replica.catalog_cache().read().performance_count(event.id);
     let form = FormView::new(
         localizer,
         format!("{here}/edit"),
-        visible_groups(localizer, false, &filled.fields),
-        filled,
+        visible_groups(localizer, false, &form_state.fields),
+        form_state,
     );
     EventFormPage {
         frame: organizer.layout(NavItem::Organize),
@@ -190,8 +191,10 @@ fn build_edit_page(organizer: &OrganizerContext, event: &Event, filled: &FormSta
             Breadcrumb::new(here.clone(), event.facts.title.clone()),
         ],
         heading: localizer.t(if event.is_draft() { "form-draft-edit" } else { "org-event-edit" }),
-        problem: filled.problem_view(),
-        form: form.with_hidden_field("version", filled.fields.get("version")).with_cancel_link(here.clone()),
+        problem: form_state.problem_view(),
+        form: form
+            .with_hidden_field("version", form_state.fields.get("version"))
+            .with_cancel_link(here.clone()),
         is_draft: false,
         deletion: Some((format!("{here}/deletion"), localizer.count("org-event-delete-words", dates as u64))),
     }
@@ -296,19 +299,19 @@ fn field_for_pointer(pointer: &str) -> String {
 }
 
 /// Returns `None` for a form without the field, such as one that an older node has served.
-fn parse_note(filled: &mut FormState) -> Option<String> {
-    let submitted = filled.fields.get_all(NOTE_FIELD).into_iter().next()?;
+fn parse_note(form_state: &mut FormState) -> Option<String> {
+    let submitted = form_state.fields.get_all(NOTE_FIELD).into_iter().next()?;
     let mut faults = FieldFaults::default();
     let note = faults.check_visitor_note(&submitted);
-    filled.faulty.add_faults(faults, field_for_pointer);
+    form_state.faulty.add_faults(faults, field_for_pointer);
     Some(note)
 }
 
 pub(in crate::organizer) fn parse_event_form(
     localizer: &Localizer,
-    filled: &mut FormState,
+    form_state: &mut FormState,
 ) -> Option<EventDetails> {
-    let FormState { fields, faulty, .. } = filled;
+    let FormState { fields, faulty, .. } = form_state;
     let form: EventForm = form_json::fields_to_document(&field_groups(localizer, true), fields, faulty)?;
     let mut faults = FieldFaults::default();
     let facts = form.validate(None, &mut faults);

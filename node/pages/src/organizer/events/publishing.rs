@@ -99,19 +99,19 @@ pub(in crate::organizer) async fn submit_publishing_action(
     organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let mut filled = FormState::from_submission(&posted);
+    let mut form_state = FormState::from_submission(&posted);
     let (context, key) = (organizer.context(), posted.idempotency_key());
-    let result = match parse_action(&filled.fields) {
+    let result = match parse_action(&form_state.fields) {
         Ok(action) => change_publication(&context, key, organizer.grant.organization, action).await,
         Err((field, detail)) => Err(Problem::invalid(&format!("/{field}"), &detail)),
     };
     let field_of =
         |pointer: &str| first_pointer_segment(if pointer == "at" { "publish_at" } else { pointer });
-    if filled.record_result(result, field_of)?.is_none() {
-        return organizer.show_rejected_form(&filled, &build_page(&organizer, &filled));
+    if form_state.record_result(result, field_of)?.is_none() {
+        return organizer.show_rejected_form(&form_state, &build_page(&organizer, &form_state));
     }
-    let here = || format!("{}?done={}", routes::ORGANIZER_PROGRAMME.path, filled.fields.get("act"));
-    Ok(redirect_to(safe_redirect_path(&filled.fields.get_non_empty("back").unwrap_or_else(here))))
+    let here = || format!("{}?done={}", routes::ORGANIZER_PROGRAMME.path, form_state.fields.get("act"));
+    Ok(redirect_to(safe_redirect_path(&form_state.fields.get_non_empty("back").unwrap_or_else(here))))
 }
 
 fn selected_events(fields: &FormValues) -> BTreeSet<EventId> {
@@ -138,15 +138,15 @@ fn parse_action(fields: &FormValues) -> Result<PublicationAction, (&'static str,
     })
 }
 
-fn build_page(organizer: &OrganizerContext, filled: &FormState) -> PublishingPage {
+fn build_page(organizer: &OrganizerContext, form_state: &FormState) -> PublishingPage {
     let (localizer, frame) = (&organizer.localizer, organizer.layout(NavItem::Organize));
     let catalog = organizer.app.replica.catalog_cache().read();
-    let (chosen, is_all_chosen) = (selected_events(&filled.fields), filled.fields.contains("all"));
+    let (chosen, is_all_chosen) = (selected_events(&form_state.fields), form_state.fields.contains("all"));
     let mut drafts: Vec<_> =
         catalog.drafts().filter(|draft| organizer.can_access(draft.stamp.owner)).collect();
     drafts.sort_by_key(|draft| (!chosen.contains(&draft.id), draft.publish_at_ms()));
     let skip =
-        filled.fields.get("skip").parse::<usize>().ok().filter(|skip| *skip < drafts.len()).unwrap_or(0);
+        form_state.fields.get("skip").parse::<usize>().ok().filter(|skip| *skip < drafts.len()).unwrap_or(0);
     let lines = drafts.iter().skip(skip).take(EVENT_BATCH_MAX).map(|draft| DraftRow {
         id: draft.id,
         title: draft.facts.title.clone(),
@@ -168,13 +168,13 @@ fn build_page(organizer: &OrganizerContext, filled: &FormState) -> PublishingPag
         frame,
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("programme-title"),
-        problem: filled.problem_view(),
-        done: match filled.fields.get("done").as_str() {
+        problem: form_state.problem_view(),
+        done: match form_state.fields.get("done").as_str() {
             "publish" => Some(localizer.t("drafts-published")),
             "schedule" => Some(localizer.t("drafts-scheduled")),
             _other => None,
         },
-        form: FormView::new(localizer, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, filled),
+        form: FormView::new(localizer, routes::ORGANIZER_PROGRAMME.path.to_owned(), groups, form_state),
         drafts: lines.collect(),
         skip,
         next_skip: Some(skip + EVENT_BATCH_MAX).filter(|next| *next < drafts.len()),

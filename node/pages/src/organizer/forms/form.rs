@@ -442,9 +442,9 @@ impl Field {
         matches!(self.options.as_slice(), [only] if only.label == self.label)
     }
 
-    fn fill_items(&mut self, filled: &FormState, localizer: &Localizer) {
-        let mut items = filled.fields.split_list(&self.name, self.holds);
-        let stored = filled.by_now.as_ref().map(|fields| fields.split_list(&self.name, self.holds));
+    fn fill_items(&mut self, form_state: &FormState, localizer: &Localizer) {
+        let mut items = form_state.fields.split_list(&self.name, self.holds);
+        let stored = form_state.by_now.as_ref().map(|fields| fields.split_list(&self.name, self.holds));
         self.by_now = stored
             .filter(|stored| *stored != items)
             .map(|stored| localizer.current_value_note(&stored.join(", ")));
@@ -464,8 +464,8 @@ impl Field {
         self.items = Some(items);
     }
 
-    fn fill_from_state(&mut self, filled: &FormState, localizer: &Localizer) {
-        let FormState { fields, faulty, by_now, .. } = filled;
+    fn fill_from_state(&mut self, form_state: &FormState, localizer: &Localizer) {
+        let FormState { fields, faulty, by_now, .. } = form_state;
         self.fault = faulty.message_for(&self.name, localizer);
         match self.kind {
             "checks" => {
@@ -496,7 +496,7 @@ impl Field {
                         .map(|other| localizer.current_value_note(&other));
                 }
             }
-            _repeated if self.items.is_some() => self.fill_items(filled, localizer),
+            _repeated if self.items.is_some() => self.fill_items(form_state, localizer),
             _one_value => {
                 self.value = fields.get(&self.name);
                 let value = &self.value;
@@ -551,13 +551,13 @@ impl FieldGroup {
         self.fields.iter().any(|field| field.needs_attention() || self.is_folded && !field.value.is_empty())
     }
 
-    fn fill_from_state(&mut self, filled: &FormState, localizer: &Localizer) {
+    fn fill_from_state(&mut self, form_state: &FormState, localizer: &Localizer) {
         for field in &mut self.fields {
-            field.fill_from_state(filled, localizer);
+            field.fill_from_state(form_state, localizer);
         }
         let of_fields = self.fields.iter_mut().filter_map(|field| field.condition.as_mut());
         for condition in of_fields.chain(&mut self.condition) {
-            condition.is_hidden = !condition.is_met(&filled.fields);
+            condition.is_hidden = !condition.is_met(&form_state.fields);
         }
     }
 
@@ -573,11 +573,11 @@ impl FormView {
         localizer: &Localizer,
         action: String,
         mut groups: Vec<FieldGroup>,
-        filled: &FormState,
+        form_state: &FormState,
     ) -> Self {
-        let faulty = &filled.faulty;
+        let faulty = &form_state.faulty;
         for group in &mut groups {
-            group.fill_from_state(filled, localizer);
+            group.fill_from_state(form_state, localizer);
         }
         let labels = labels_by_field(&groups);
         let faults = faulty.0.iter().map(|(name, detail)| ErrorSummaryItem {
@@ -589,7 +589,7 @@ impl FormView {
             action,
             hidden: Vec::new(),
             faults: faults.collect(),
-            warnings: filled.warnings.clone(),
+            warnings: form_state.warnings.clone(),
             groups,
             request: random_token(),
             submit: localizer.t("org-save"),

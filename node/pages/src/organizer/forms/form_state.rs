@@ -121,12 +121,12 @@ impl OrganizerContext {
     pub(in crate::organizer) async fn submit_action<F>(
         &self,
         posted: &PostedForm<F>,
-        filled: &mut FormState,
+        form: &mut FormState,
         action: Option<Action>,
         field_of: impl Fn(&str) -> String,
     ) -> Result<Option<Outcome>, Problem> {
-        let Some(action) = action.filter(|_action| filled.faulty.is_empty()) else { return Ok(None) };
-        filled.record_result(self.writer.write(posted.idempotency_key(), action).await, field_of)
+        let Some(action) = action.filter(|_action| form.faulty.is_empty()) else { return Ok(None) };
+        form.record_result(self.writer.write(posted.idempotency_key(), action).await, field_of)
     }
 
     /// Like `submit_action`, for an action that creates one object. `id_of` extracts its id.
@@ -136,14 +136,14 @@ impl OrganizerContext {
     pub(in crate::organizer) async fn submit_create_action<F, T>(
         &self,
         posted: &PostedForm<F>,
-        filled: &mut FormState,
+        form: &mut FormState,
         action: Option<Action>,
         field_of: impl Fn(&str) -> String,
         id_of: impl Fn(CreatedEntity) -> Option<T>,
     ) -> Result<Option<T>, Problem> {
-        let Some(action) = action.filter(|_action| filled.faulty.is_empty()) else { return Ok(None) };
+        let Some(action) = action.filter(|_action| form.faulty.is_empty()) else { return Ok(None) };
         let made =
-            filled.record_result(self.writer.create(posted.idempotency_key(), action).await, field_of)?;
+            form.record_result(self.writer.create(posted.idempotency_key(), action).await, field_of)?;
         made.map(|made| id_of(made).ok_or_else(|| Problem::unexpected(&made))).transpose()
     }
 
@@ -153,10 +153,10 @@ impl OrganizerContext {
     /// Fails if the template cannot be rendered.
     pub(in crate::organizer) fn show_rejected_form(
         &self,
-        filled: &FormState,
+        form: &FormState,
         page: &impl Template,
     ) -> Result<Response, Problem> {
-        let status = filled.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
+        let status = form.problem.as_ref().map_or(StatusCode::UNPROCESSABLE_ENTITY, Problem::status);
         self.page_context.render_with_status(status, page)
     }
 }

@@ -116,11 +116,11 @@ pub(in crate::organizer) async fn submit_change(
         }
         Err(problem) => Err(problem),
     };
-    let mut filled = FormState::from_submission(&posted);
-    match filled.record_result(changed, first_pointer_segment)? {
+    let mut form_state = FormState::from_submission(&posted);
+    match form_state.record_result(changed, first_pointer_segment)? {
         Some(state) if change == CardChange::Replace => render_card(&organizer, id, Some(&state.card)).await,
         Some(_state) => Ok(redirect_to(&format!("/organizer/gift-cards/{id}"))),
-        None => organizer.show_rejected_form(&filled, &card_page(&organizer, id, &filled).await?),
+        None => organizer.show_rejected_form(&form_state, &card_page(&organizer, id, &form_state).await?),
     }
 }
 
@@ -168,7 +168,7 @@ async fn render_card(
 async fn card_page(
     organizer: &OrganizerContext,
     id: CardId,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Result<CardPage, Problem> {
     let localizer = &organizer.localizer;
     let (state, history) = load_card(&organizer.context(), id).await?;
@@ -176,7 +176,7 @@ async fn card_page(
     let names = load_account_names(&organizer.page_context, accounts.into_iter()).await;
     let zone = time_zone(organizer, id.partition());
     let mut page =
-        empty_page(organizer, localizer.texts().word("cards-origin", state.card.origin.name()), filled);
+        empty_page(organizer, localizer.texts().word("cards-origin", state.card.origin.name()), form_state);
     page.shown = Some(CardView::new(&organizer.page_context, &state));
     for entry in history {
         let mut details = vec![localizer.format_time(entry.at_ms, &zone).text];
@@ -195,11 +195,11 @@ async fn card_page(
             },
         });
     }
-    page.form = change_form(organizer, &state, filled);
+    page.form = change_form(organizer, &state, form_state);
     Ok(page)
 }
 
-fn change_form(organizer: &OrganizerContext, state: &CardState, filled: &FormState) -> Option<FormView> {
+fn change_form(organizer: &OrganizerContext, state: &CardState, form_state: &FormState) -> Option<FormView> {
     let localizer = &organizer.localizer;
     let card = &state.card;
     let changes: Vec<_> =
@@ -223,14 +223,15 @@ fn change_form(organizer: &OrganizerContext, state: &CardState, filled: &FormSta
     let mut fields = vec![Field::select("change", localizer.t("cards-action"), options).required()];
     for (name, field) in details {
         // A rejected change keeps its fields, even if the card no longer allows it.
-        if changes.iter().any(|change| change.0 == name) || filled.fields.get("change") == name {
+        if changes.iter().any(|change| change.0 == name) || form_state.fields.get("change") == name {
             fields.push(field.required().shown_when("change", &[name]));
         }
     }
     fields.push(Field::text("reason", localizer.t("org-reason")).required());
     let group =
         FieldGroup::new(localizer.t("cards-change"), fields).with_hint(localizer.t("cards-change-hint"));
-    let form = FormView::new(localizer, format!("/organizer/gift-cards/{}", card.id), vec![group], filled);
+    let form =
+        FormView::new(localizer, format!("/organizer/gift-cards/{}", card.id), vec![group], form_state);
     (!changes.is_empty()).then(|| form.with_hidden_field("expected_balance", card.balance.to_string()))
 }
 
@@ -278,9 +279,9 @@ pub(in crate::organizer) async fn show_issue_form(
     organizer: OrganizerContext,
     Id(id): Id<VenueId>,
 ) -> Result<Response, Problem> {
-    let filled =
+    let form_state =
         FormState::from_fields(FormValues::from_pairs([("currency", usual_currency(&organizer, id))]));
-    organizer.render(&issue_page(&organizer, id, &filled)?)
+    organizer.render(&issue_page(&organizer, id, &form_state)?)
 }
 
 pub(in crate::organizer) async fn issue_card(
@@ -294,10 +295,10 @@ pub(in crate::organizer) async fn issue_card(
         Ok(terms) => cards.issue(&context, posted.idempotency_key(), terms, &posted.form.get("reason")).await,
         Err(problem) => Err(problem),
     };
-    let mut filled = FormState::from_submission(&posted);
-    match filled.record_result(issued, first_pointer_segment)? {
+    let mut form_state = FormState::from_submission(&posted);
+    match form_state.record_result(issued, first_pointer_segment)? {
         Some(state) => render_card(&organizer, state.card.id, Some(&state.card)).await,
-        None => organizer.show_rejected_form(&filled, &issue_page(&organizer, id, &filled)?),
+        None => organizer.show_rejected_form(&form_state, &issue_page(&organizer, id, &form_state)?),
     }
 }
 
@@ -315,7 +316,11 @@ fn parse_terms(fields: &FormValues, zone: &TimeZone) -> Result<CardTerms, Proble
     with_visits(terms, visits, number("visits_per_performance"))
 }
 
-fn issue_page(organizer: &OrganizerContext, venue: VenueId, filled: &FormState) -> Result<CardPage, Problem> {
+fn issue_page(
+    organizer: &OrganizerContext,
+    venue: VenueId,
+    form_state: &FormState,
+) -> Result<CardPage, Problem> {
     let localizer = &organizer.localizer;
     let fields = vec![
         Field::amount("amount", localizer.t("org-amount")).required(),
@@ -335,9 +340,9 @@ fn issue_page(organizer: &OrganizerContext, venue: VenueId, filled: &FormState) 
         localizer,
         format!("/organizer/venues/{venue}/gift-cards/new"),
         vec![group, pass],
-        filled,
+        form_state,
     );
-    let mut page = empty_page(organizer, localizer.t("cards-issue"), filled);
+    let mut page = empty_page(organizer, localizer.t("cards-issue"), form_state);
     page.form = Some(form.with_submit_label(localizer.t("cards-issue")));
     Ok(page)
 }
@@ -357,13 +362,13 @@ pub(in crate::organizer) async fn show_import(
 pub(in crate::organizer) fn empty_page(
     organizer: &OrganizerContext,
     heading: String,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> CardPage {
     CardPage {
         frame: organizer.layout(NavItem::Organize),
         trail: Vec::new(),
         heading,
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         shown: None,
         new_code: None,
         new_pdf: None,

@@ -107,11 +107,13 @@ pub(in crate::organizer) async fn submit_write_off(
     let context = organizer.context();
     let cards = VenueCards::new(&context, organizer.grant.organization, id)?;
     let result = cards.write_off_expired(&context, &posted.form.get("reason")).await;
-    let mut filled = FormState::from_submission(&posted);
-    match filled.record_result(result, first_pointer_segment)? {
+    let mut form_state = FormState::from_submission(&posted);
+    match form_state.record_result(result, first_pointer_segment)? {
         // The page shows the cards that remain, if any.
         Some(_counts) => Ok(redirect_to(&write_off_path(id))),
-        None => organizer.show_rejected_form(&filled, &write_off_page(&organizer, id, &filled).await?),
+        None => {
+            organizer.show_rejected_form(&form_state, &write_off_page(&organizer, id, &form_state).await?)
+        }
     }
 }
 
@@ -208,12 +210,12 @@ fn export_row(state: &CardState, zone: &TimeZone) -> Row {
 async fn write_off_page(
     organizer: &OrganizerContext,
     venue: VenueId,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Result<CardPage, Problem> {
     let localizer = &organizer.localizer;
     let context = organizer.context();
     let expired = VenueCards::new(&context, organizer.grant.organization, venue)?.expired(&context).await?;
-    let mut page = empty_page(organizer, localizer.t("cards-write-off-expired"), filled);
+    let mut page = empty_page(organizer, localizer.t("cards-write-off-expired"), form_state);
     if expired.is_empty() {
         page.note = Some(localizer.t("cards-write-off-none"));
         return Ok(page);
@@ -225,7 +227,7 @@ async fn write_off_page(
     let fields = vec![Field::text("reason", localizer.t("org-reason")).required()];
     let group =
         FieldGroup::new(venue_name(organizer, venue)?, fields).with_hint(localizer.t("cards-write-off-hint"));
-    let form = FormView::new(localizer, write_off_path(venue), vec![group], filled);
+    let form = FormView::new(localizer, write_off_path(venue), vec![group], form_state);
     page.form = Some(form.with_submit_label(localizer.t("cards-write-off-expired")));
     Ok(page)
 }

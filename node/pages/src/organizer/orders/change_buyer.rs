@@ -73,9 +73,9 @@ pub(in crate::organizer) async fn show_buyer_form(
         return Ok(redirect_to(&format!("{}/buyer", organizer.order_path(current.id))));
     }
     let buyer = &stored.order.buyer;
-    let filled =
+    let form =
         FormState::from_fields(FormValues::from_pairs([("name", &buyer.name), ("email", &buyer.email)]));
-    organizer.render(&build_page(&organizer, &stored, &details, &filled, None))
+    organizer.render(&build_page(&organizer, &stored, &details, &form, None))
 }
 
 /// Shows the review step, or applies the change once it is confirmed.
@@ -88,20 +88,19 @@ pub(in crate::organizer) async fn submit_buyer_change(
     if organizer.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
         return Ok(redirect_to(&organizer.order_path(id)));
     }
-    let mut filled = FormState::from_submission(&posted);
+    let mut form = FormState::from_submission(&posted);
     let mut edit = BuyerEdit::default();
-    (edit.name, edit.email) = (Some(filled.fields.get("name")), Some(filled.fields.get("email")));
-    (edit.leaves_account, edit.reason) = (filled.fields.contains("leaves"), filled.fields.get("reason"));
+    (edit.name, edit.email) = (Some(form.fields.get("name")), Some(form.fields.get("email")));
+    (edit.leaves_account, edit.reason) = (form.fields.contains("leaves"), form.fields.get("reason"));
     let read = edit.validate(&organizer.app, &stored.order);
-    let Some((buyer, _reason)) = filled.record_result(read, first_pointer_segment)? else {
-        return organizer
-            .show_rejected_form(&filled, &build_page(&organizer, &stored, &details, &filled, None));
+    let Some((buyer, _reason)) = form.record_result(read, first_pointer_segment)? else {
+        return organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None));
     };
     // If the order changed after the review, show the review again.
-    let seen = filled.fields.get("seen");
+    let seen = form.fields.get("seen");
     if seen.parse() != Ok(stored.order.changed_at_index) {
         let review = build_review(&organizer, &stored.order, &buyer)?;
-        let page = build_page(&organizer, &stored, &details, &filled, Some(review));
+        let page = build_page(&organizer, &stored, &details, &form, Some(review));
         let status = if seen.is_empty() { StatusCode::OK } else { StatusCode::CONFLICT };
         return organizer.render_with_status(status, &page);
     }
@@ -109,7 +108,7 @@ pub(in crate::organizer) async fn submit_buyer_change(
     let key = posted.idempotency_key();
     let secret = posted.derive_token();
     // The oldest order goes last: its e-mail then has all dates, and its key marks the whole form as done.
-    let ticked = filled.fields.get_all("also");
+    let ticked = form.fields.get_all("also");
     let mut changes = Vec::new();
     for other in later_exchanges(&organizer, &stored.order)?.into_iter().rev() {
         if let Some(position) = ticked.iter().position(|text| *text == other.to_string()) {
@@ -124,11 +123,9 @@ pub(in crate::organizer) async fn submit_buyer_change(
             break;
         }
     }
-    match filled.record_result(done, first_pointer_segment)? {
+    match form.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
-        None => {
-            organizer.show_rejected_form(&filled, &build_page(&organizer, &stored, &details, &filled, None))
-        }
+        None => organizer.show_rejected_form(&form, &build_page(&organizer, &stored, &details, &form, None)),
     }
 }
 
@@ -160,17 +157,16 @@ fn build_page(
     organizer: &OrganizerContext,
     stored: &OrderWithReceipt,
     details: &PerformanceDetails,
-    filled: &FormState,
+    form: &FormState,
     review: Option<BuyerChangeReview>,
 ) -> ChangeBuyerPage {
-    let (order, localizer, fields) = (&stored.order, &organizer.localizer, &filled.fields);
+    let (order, localizer, fields) = (&stored.order, &organizer.localizer, &form.fields);
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let back = organizer.order_path(order.id);
     let mut trail = organizer.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(back.clone(), localizer.t("org-order")));
     let names = ["name", "email", "reason"];
-    let faults =
-        names.into_iter().filter_map(|name| Some((name, filled.faulty.message_for(name, localizer)?)));
+    let faults = names.into_iter().filter_map(|name| Some((name, form.faulty.message_for(name, localizer)?)));
     let level = office_level(&organizer.app.replica, order.performance.office());
     let is_transferable = |index| order.permits(Action::Transfer, Party::Buyer, index, false).is_ok();
     let has_transfers = level >= levels::WHOLE_PURCHASES && (0..order.tickets.len()).any(is_transferable);
@@ -180,7 +176,7 @@ fn build_page(
         action: format!("{back}/buyer"),
         transfer_href: has_transfers.then(|| format!("{back}/transfer")),
         back,
-        problem: filled.problem_view(),
+        problem: form.problem_view(),
         has_account: order.buyer.account.is_some(),
         leaves: fields.contains("leaves"),
         name: fields.get("name"),

@@ -117,12 +117,12 @@ pub(in crate::organizer) async fn submit_contact(
         Ok(input) => contacts::correct_contact(&context, path.0, input).await,
         Err(invalid) => Err(invalid),
     };
-    let mut filled = FormState::from_submission(&posted);
-    if filled.record_result(result, first_pointer_segment)?.is_some() {
+    let mut form_state = FormState::from_submission(&posted);
+    if form_state.record_result(result, first_pointer_segment)?.is_some() {
         return Ok(redirect_to(&path.1));
     }
-    let page = build_page(&organizer, path, &page, Some(&filled)).await?;
-    organizer.show_rejected_form(&filled, &page)
+    let page = build_page(&organizer, path, &page, Some(&form_state)).await?;
+    organizer.show_rejected_form(&form_state, &page)
 }
 
 /// Withdraws the marketing consent of an order's buyer, at their request.
@@ -233,7 +233,7 @@ fn open_balances(localizer: &Localizer, orders: &[Order]) -> Vec<(String, String
     open.map(|((key, currency), sum)| (localizer.t(key), localizer.format_money(sum, currency))).collect()
 }
 
-fn contact_form(localizer: &Localizer, path: &str, filled: &FormState) -> FormView {
+fn contact_form(localizer: &Localizer, path: &str, form_state: &FormState) -> FormView {
     let text_area = |name: &str, key: &str| Field::with_kind("textarea", name, localizer.t(key)).full_width();
     let fields = vec![
         Field::text("phone", localizer.t("contact-phone")).with_max_chars(MAX_PHONE_CHARS),
@@ -242,7 +242,7 @@ fn contact_form(localizer: &Localizer, path: &str, filled: &FormState) -> FormVi
             .with_max_chars(MAX_NOTE_CHARS)
             .with_hint(localizer.t("contact-note-hint")),
     ];
-    FormView::new(localizer, path.to_owned(), vec![FieldGroup::new(String::new(), fields)], filled)
+    FormView::new(localizer, path.to_owned(), vec![FieldGroup::new(String::new(), fields)], form_state)
 }
 
 impl HistoryRow {

@@ -105,8 +105,8 @@ pub(in crate::organizer) async fn show_refund_form(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let (stored, details) = organizer.load_order(id)?;
-    let mut filled = FormState::from_fields(FormValues::from_query(&uri));
-    let fields = &mut filled.fields;
+    let mut form = FormState::from_fields(FormValues::from_query(&uri));
+    let fields = &mut form.fields;
     if !fields.contains("what") {
         let all = cancellable_tickets(&stored.order);
         for index in &all {
@@ -116,13 +116,9 @@ pub(in crate::organizer) async fn show_refund_form(
     }
     let purchase = organizer.app.selling.purchase_view(&stored.order)?;
     let is_review = fields.contains("review");
-    let selection = if is_review { parse_refund_form(&organizer, &purchase, &mut filled)? } else { None };
-    let page = build_page(&organizer, &purchase, &details, &filled, selection.as_ref())?;
-    if filled.faulty.is_empty() {
-        organizer.render(&page)
-    } else {
-        organizer.show_rejected_form(&filled, &page)
-    }
+    let selection = if is_review { parse_refund_form(&organizer, &purchase, &mut form)? } else { None };
+    let page = build_page(&organizer, &purchase, &details, &form, selection.as_ref())?;
+    if form.faulty.is_empty() { organizer.render(&page) } else { organizer.show_rejected_form(&form, &page) }
 }
 
 /// Issues the refund.
@@ -136,32 +132,32 @@ pub(in crate::organizer) async fn issue_refund(
     if organizer.app.selling.recorded_outcome(id.partition(), posted.idempotency_key()).await?.is_some() {
         return Ok(redirect_to(&organizer.order_path(id)));
     }
-    let mut filled = FormState::from_submission(&posted);
+    let mut form = FormState::from_submission(&posted);
     let ticket_field = match posted.form.get("what").as_str() {
         "amount" => "refund_ticket",
         "lines" => "line",
         _tickets => "ticket",
     };
     for ticket in posted.form.get("tickets").split_whitespace() {
-        filled.fields.push(ticket_field, ticket);
+        form.fields.push(ticket_field, ticket);
     }
     let purchase = organizer.app.selling.purchase_view(order)?;
-    let Some(selection) = parse_refund_form(&organizer, &purchase, &mut filled)? else {
+    let Some(selection) = parse_refund_form(&organizer, &purchase, &mut form)? else {
         return organizer
-            .show_rejected_form(&filled, &build_page(&organizer, &purchase, &details, &filled, None)?);
+            .show_rejected_form(&form, &build_page(&organizer, &purchase, &details, &form, None)?);
     };
     // If the amount changed after the review, show the review again.
-    if filled.fields.get("expected").parse() != Ok(selection.reviewed_amount()) {
-        let page = build_page(&organizer, &purchase, &details, &filled, Some(&selection))?;
+    if form.fields.get("expected").parse() != Ok(selection.reviewed_amount()) {
+        let page = build_page(&organizer, &purchase, &details, &form, Some(&selection))?;
         return organizer.render_with_status(StatusCode::CONFLICT, &page);
     }
-    let (context, key, reason) = (organizer.context(), posted.idempotency_key(), filled.fields.get("reason"));
+    let (context, key, reason) = (organizer.context(), posted.idempotency_key(), form.fields.get("reason"));
     let tickets: Vec<TicketId> = selection.tickets.iter().map(|index| ticket_id(order, *index)).collect();
     let tickets = (!tickets.is_empty()).then_some(tickets);
     let done = if !selection.dates.is_empty() {
         use_cases::refund_remaining_dates(&context, key, id, &reason, selection.is_credit).await
     } else if selection.cancels {
-        let choices = StaffChoices::new(selection.amount, filled.fields.contains("frees_used_seats"))
+        let choices = StaffChoices::new(selection.amount, form.fields.contains("frees_used_seats"))
             .with_credit(selection.is_credit);
         use_cases::cancel_tickets(&context, key, id, ActingAs::Seller, tickets, Some(&reason), choices).await
     } else {
@@ -173,19 +169,20 @@ pub(in crate::organizer) async fn issue_refund(
         input.is_credit = selection.is_credit;
         use_cases::refund_order(&context, key, id, input).await
     };
-    match filled.record_result(done, first_pointer_segment)? {
+    match form.record_result(done, first_pointer_segment)? {
         Some(()) => Ok(redirect_to(&organizer.order_path(id))),
-        None => organizer
-            .show_rejected_form(&filled, &build_page(&organizer, &purchase, &details, &filled, None)?),
+        None => {
+            organizer.show_rejected_form(&form, &build_page(&organizer, &purchase, &details, &form, None)?)
+        }
     }
 }
 
 fn parse_refund_form(
     organizer: &OrganizerContext,
     purchase: &PurchaseView<'_>,
-    filled: &mut FormState,
+    form: &mut FormState,
 ) -> Result<Option<RefundSelection>, Problem> {
-    let FormState { fields, faulty, .. } = filled;
+    let FormState { fields, faulty, .. } = form;
     if let Err(problem) = use_cases::validate_reason(&fields.get("reason")) {
         _ = faulty.add_from_problem(problem, first_pointer_segment);
     }
@@ -304,10 +301,10 @@ fn build_page(
     organizer: &OrganizerContext,
     purchase: &PurchaseView<'_>,
     details: &PerformanceDetails,
-    filled: &FormState,
+    form: &FormState,
     selection: Option<&RefundSelection>,
 ) -> Result<RefundPage, Problem> {
-    let FormState { fields, faulty, .. } = filled;
+    let FormState { fields, faulty, .. } = form;
     let localizer = &organizer.localizer;
     let hall = organizer.app.selling.seat_map(&details.performance)?;
     let order = purchase.order();
@@ -382,7 +379,7 @@ fn build_page(
         trail,
         action: format!("{here}/refund"),
         back: here,
-        problem: filled.problem_view(),
+        problem: form.problem_view(),
         buyer: order.buyer.name.clone(),
         date: item.label(),
         has_valid: !tickets.is_empty(),

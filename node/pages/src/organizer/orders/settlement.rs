@@ -186,21 +186,21 @@ pub(in crate::organizer) async fn submit_settlement(
         return submit_reversal(&organizer, order, &details, posted).await;
     }
     let chosen = parse_action(&uri).ok_or_else(|| Problem::not_found("order"))?;
-    let mut filled = FormState::from_submission(&posted);
-    if let Some(action) = parse_form(order, chosen, &mut filled) {
+    let mut form_state = FormState::from_submission(&posted);
+    if let Some(action) = parse_form(order, chosen, &mut form_state) {
         // Do not check the balance first, so that a repeated submission gets the original response.
-        let (key, reason) = (posted.idempotency_key(), filled.fields.get("reason"));
-        let (context, value_date) = (organizer.context(), filled.fields.get_non_empty("value_date"));
+        let (key, reason) = (posted.idempotency_key(), form_state.fields.get("reason"));
+        let (context, value_date) = (organizer.context(), form_state.fields.get_non_empty("value_date"));
         let done = if let DebtAction::InvoicePaid(amount) = action {
             use_cases::record_payment(&context, key, id, amount, value_date.as_deref(), &reason).await
         } else {
             use_cases::settle_balance(&context, key, id, action, &reason).await
         };
-        if filled.record_result(done, first_pointer_segment)?.is_some() {
+        if form_state.record_result(done, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&organizer.order_path(id)));
         }
     }
-    organizer.show_rejected_form(&filled, &build_page(&organizer, order, &details, chosen, &filled)?)
+    organizer.show_rejected_form(&form_state, &build_page(&organizer, order, &details, chosen, &form_state)?)
 }
 
 pub(in crate::organizer) fn reversal_path(organizer: &OrganizerContext, order: OrderId) -> String {
@@ -217,33 +217,33 @@ async fn submit_reversal(
     details: &PerformanceDetails,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let mut filled = FormState::from_submission(&posted);
+    let mut form_state = FormState::from_submission(&posted);
     let max = organizer.app.selling.purchase_view(order)?.reversible_payment();
     // The form has the same amount and reason as the payment that it reverses.
     if let Some(DebtAction::InvoicePaid(amount)) =
-        parse_form(order, DebtAction::InvoicePaid(None), &mut filled)
+        parse_form(order, DebtAction::InvoicePaid(None), &mut form_state)
     {
         let context = organizer.context();
-        let reason = filled.fields.get("reason");
+        let reason = form_state.fields.get("reason");
         let done =
             use_cases::reverse_payment(&context, posted.idempotency_key(), order.id, amount, &reason).await;
         // The API's error states the limit in minor units.
         if done.is_err() && max > 0 && amount > Some(max) {
             let localizer = &organizer.localizer;
             let limit = localizer.format_money(max, order.currency);
-            filled.faulty.add("amount", localizer.with("till-payment-range", "amount", &limit));
-        } else if filled.record_result(done, first_pointer_segment)?.is_some() {
+            form_state.faulty.add("amount", localizer.with("till-payment-range", "amount", &limit));
+        } else if form_state.record_result(done, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&organizer.order_path(order.id)));
         }
     }
-    organizer.show_rejected_form(&filled, &build_reversal_page(organizer, order, details, &filled)?)
+    organizer.show_rejected_form(&form_state, &build_reversal_page(organizer, order, details, &form_state)?)
 }
 
 fn build_reversal_page(
     organizer: &OrganizerContext,
     order: &Order,
     details: &PerformanceDetails,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Result<SettlementPage, Problem> {
     let localizer = &organizer.localizer;
     let max = organizer.app.selling.purchase_view(order)?.reversible_payment();
@@ -252,7 +252,7 @@ fn build_reversal_page(
     let reason = Field::text("reason", localizer.t("org-reason")).with_max_chars(REASON_CHARS_MAX);
     let fields = vec![amount.with_max_chars(20).with_hint(hint), reason.full_width().required()];
     let groups = vec![FieldGroup::new(String::new(), fields)];
-    let form = FormView::new(localizer, reversal_path(organizer, order.id), groups, filled);
+    let form = FormView::new(localizer, reversal_path(organizer, order.id), groups, form_state);
     Ok(SettlementPage {
         heading: localizer.t("org-reversal"),
         balance: None,
@@ -260,7 +260,7 @@ fn build_reversal_page(
         form: form
             .with_submit_label(localizer.t("org-reversal"))
             .with_cancel_link(organizer.order_path(order.id)),
-        ..build_page(organizer, order, details, DebtAction::InvoicePaid(None), filled)?
+        ..build_page(organizer, order, details, DebtAction::InvoicePaid(None), form_state)?
     })
 }
 
@@ -299,8 +299,8 @@ const fn text_keys(action: DebtAction) -> (&'static str, &'static str) {
 }
 
 /// Returns the action with the amount that was entered.
-fn parse_form(order: &Order, mut action: DebtAction, filled: &mut FormState) -> Option<DebtAction> {
-    let FormState { fields, faulty, .. } = filled;
+fn parse_form(order: &Order, mut action: DebtAction, form_state: &mut FormState) -> Option<DebtAction> {
+    let FormState { fields, faulty, .. } = form_state;
     if let (DebtAction::InvoicePaid(_), Some(text)) = (action, fields.get_non_empty("amount")) {
         match parse_amount(&text, order.currency) {
             Ok(0) => faulty.add("amount", "must be greater than zero"),
@@ -319,7 +319,7 @@ fn build_page(
     order: &Order,
     details: &PerformanceDetails,
     action: DebtAction,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Result<SettlementPage, Problem> {
     let localizer = &organizer.localizer;
     let balance = open_balances(organizer, &organizer.app.selling.purchase_view(order)?)
@@ -349,7 +349,7 @@ fn build_page(
         }
     };
     let groups = vec![FieldGroup::new(String::new(), fields)];
-    let form = FormView::new(localizer, settlement_path(organizer, order.id, action), groups, filled);
+    let form = FormView::new(localizer, settlement_path(organizer, order.id, action), groups, form_state);
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     let mut trail = organizer.order_breadcrumbs(details, &when);
     trail.push(Breadcrumb::new(organizer.order_path(order.id), localizer.t("org-order")));
@@ -357,7 +357,7 @@ fn build_page(
         frame: organizer.order_page_layout(),
         trail,
         heading: localizer.t(name),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         subject: format!("{} {}", BookingNumber::from(order.id), order.buyer.name),
         balance,
         effect: localizer.t(match (action, order.is_unpaid_transfer()) {

@@ -44,22 +44,22 @@ pub(in crate::organizer) async fn preview_cancellation(
     organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let showing = organizer.load_performance(id)?;
-    if !is_still_scheduled(&showing) {
+    let details = organizer.load_performance(id)?;
+    if !is_still_scheduled(&details) {
         return Ok(redirect_to(&format!("/organizer/performances/{id}")));
     }
-    let filled = FormState::from_fields(version_field(&showing));
-    organizer.render(&build_page(&organizer, &showing, &filled).await?)
+    let form_state = FormState::from_fields(version_field(&details));
+    organizer.render(&build_page(&organizer, &details, &form_state).await?)
 }
 
-fn version_field(showing: &PerformanceDetails) -> FormValues {
-    FormValues::from_pairs([("version", showing.performance.stamp.version.to_string())])
+fn version_field(details: &PerformanceDetails) -> FormValues {
+    FormValues::from_pairs([("version", details.performance.stamp.version.to_string())])
 }
 
 /// Returns whether a performance is still scheduled. Forms for a cancelled one redirect to its page, which
 /// shows the reason.
-pub(in crate::organizer) fn is_still_scheduled(showing: &PerformanceDetails) -> bool {
-    showing.performance.status == PerformanceStatus::Scheduled
+pub(in crate::organizer) fn is_still_scheduled(details: &PerformanceDetails) -> bool {
+    details.performance.status == PerformanceStatus::Scheduled
 }
 
 /// Cancels the performance.
@@ -68,29 +68,29 @@ pub(in crate::organizer) async fn cancel_performance(
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let mut filled = FormState::from_submission(&posted);
-    let (version, reason) = (filled.version(), filled.fields.get("reason"));
+    let mut form_state = FormState::from_submission(&posted);
+    let (version, reason) = (form_state.version(), form_state.fields.get("reason"));
     let action = Action::CancelPerformance { performance: id, version, reason };
     // Do not check the status first, so that a repeated submission gets the original response.
-    let showing = organizer.load_performance(id)?;
-    match organizer.submit_action(&posted, &mut filled, Some(action), first_pointer_segment).await? {
+    let details = organizer.load_performance(id)?;
+    match organizer.submit_action(&posted, &mut form_state, Some(action), first_pointer_segment).await? {
         Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}?done=cancelled"))),
-        None if !is_still_scheduled(&showing) => Ok(redirect_to(&format!("/organizer/performances/{id}"))),
+        None if !is_still_scheduled(&details) => Ok(redirect_to(&format!("/organizer/performances/{id}"))),
         None => {
-            filled.refresh_after_conflict(version_field(&showing));
-            organizer.show_rejected_form(&filled, &build_page(&organizer, &showing, &filled).await?)
+            form_state.refresh_after_conflict(version_field(&details));
+            organizer.show_rejected_form(&form_state, &build_page(&organizer, &details, &form_state).await?)
         }
     }
 }
 
 async fn build_page(
     organizer: &OrganizerContext,
-    showing: &PerformanceDetails,
-    filled: &FormState,
+    details: &PerformanceDetails,
+    form_state: &FormState,
 ) -> Result<CancelPerformancePage, Problem> {
     let localizer = &organizer.localizer;
-    let performance = &showing.performance;
-    let event = &showing.event;
+    let performance = &details.performance;
+    let event = &details.event;
     let takings = organizer.app.selling.uncached_revenue(performance.id).await?;
     let counts = organizer
         .app
@@ -101,20 +101,20 @@ async fn build_page(
     let unpaid_baskets =
         read_ledger(&organizer.app.replica, |ledger| ledger.count_unpaid_baskets(performance.id))?;
     let here = format!("/organizer/performances/{}", performance.id);
-    let when = localizer.format_time(performance.schedule.starts_at_ms, &showing.zone);
+    let when = localizer.format_time(performance.schedule.starts_at_ms, &details.zone);
     let reason = Field::with_kind("textarea", "reason", localizer.t("org-reason"))
         .with_hint(localizer.t("org-call-off-reason-hint"))
         .with_max_chars(REASON_CHARS_MAX)
         .full_width()
         .required();
     let groups = vec![FieldGroup::new(String::new(), vec![reason])];
-    let form = FormView::new(localizer, format!("{here}/cancellation"), groups, filled);
+    let form = FormView::new(localizer, format!("{here}/cancellation"), groups, form_state);
     Ok(CancelPerformancePage {
         frame: organizer.layout(NavItem::Organize),
-        trail: Breadcrumb::performance_trail(localizer, showing, &when),
+        trail: Breadcrumb::performance_trail(localizer, details, &when),
         lead: format!("{}, {}", event.facts.title, when.text),
         orders_href: format!("{here}/orders"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         orders: localizer.format_number(takings.booked),
         tickets: localizer.format_number(takings.tickets),
         money: format_amounts(localizer, &takings, Some(performance.sale.currency), |sums| sums.at_stake),
@@ -124,7 +124,7 @@ async fn build_page(
             .then(|| localizer.count("org-call-off-unpaid-baskets", unpaid_baskets as u64)),
         is_anybody_affected: takings.booked > 0 || takings.waiting > 0 || held > 0,
         form: form
-            .with_hidden_field("version", filled.fields.get("version"))
+            .with_hidden_field("version", form_state.fields.get("version"))
             .with_submit_label(localizer.t("org-call-off"))
             .with_cancel_link(here),
     })

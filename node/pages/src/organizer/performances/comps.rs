@@ -41,8 +41,8 @@ pub(in crate::organizer) async fn show_comp_form(
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
     let hall = organizer.app.selling.seat_map(&details.performance)?;
-    let filled = FormState::from_fields(FormValues::from_pairs([("quantity", "2")]));
-    organizer.render(&build_page(&organizer, &details, &hall, &filled))
+    let form_state = FormState::from_fields(FormValues::from_pairs([("quantity", "2")]));
+    organizer.render(&build_page(&organizer, &details, &hall, &form_state))
 }
 
 /// Books the tickets and redirects to their order.
@@ -53,8 +53,8 @@ pub(in crate::organizer) async fn submit_comps(
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
     let hall = organizer.app.selling.seat_map(&details.performance)?;
-    let mut filled = FormState::from_submission(&posted);
-    if let Some(body) = parse_selection(&organizer, &hall, &mut filled) {
+    let mut form_state = FormState::from_submission(&posted);
+    if let Some(body) = parse_selection(&organizer, &hall, &mut form_state) {
         let issued = async {
             let selection = exchanges::parse_selection(&organizer.app, id, &body.to_string())?;
             let [email, name, reason] = ["email", "name", "reason"].map(|name| posted.form.get(name));
@@ -66,16 +66,20 @@ pub(in crate::organizer) async fn submit_comps(
             "best_available" | "areas" => "quantity".to_owned(),
             other => other.to_owned(),
         };
-        if let Some(order) = filled.record_result(issued.await, field_of)? {
+        if let Some(order) = form_state.record_result(issued.await, field_of)? {
             return Ok(redirect_to(&organizer.order_path(order)));
         }
     }
-    organizer.show_rejected_form(&filled, &build_page(&organizer, &details, &hall, &filled))
+    organizer.show_rejected_form(&form_state, &build_page(&organizer, &details, &hall, &form_state))
 }
 
 /// Returns the chosen seats as the API's JSON, or `None` after recording an error.
-fn parse_selection(organizer: &OrganizerContext, hall: &HallMap, filled: &mut FormState) -> Option<Value> {
-    let FormState { fields, faulty, .. } = filled;
+fn parse_selection(
+    organizer: &OrganizerContext,
+    hall: &HallMap,
+    form_state: &mut FormState,
+) -> Option<Value> {
+    let FormState { fields, faulty, .. } = form_state;
     let (place, row, numbers) = (fields.get("place"), fields.get("row"), fields.get_list("seats"));
     let section = place.strip_prefix("section:");
     if row.is_empty() && numbers.is_empty() {
@@ -118,7 +122,7 @@ fn build_page(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
     hall: &HallMap,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> CompsPage {
     let localizer = &organizer.localizer;
     let mut places = vec![FieldOption::new("", localizer.t("comps-any-section"))];
@@ -155,14 +159,14 @@ fn build_page(
         localizer,
         format!("/organizer/performances/{}/comps", details.performance.id),
         groups,
-        filled,
+        form_state,
     );
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
     CompsPage {
         frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, details, &when),
         heading: localizer.t("comps-title"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         form: form.with_submit_label(localizer.t("comps-issue")),
     }
 }

@@ -112,7 +112,7 @@ pub(in crate::organizer) async fn show_live_sales(
     Id(id): Id<PerformanceId>,
     Query(LiveSalesQuery { done }): Query<LiveSalesQuery>,
 ) -> Result<Response, Problem> {
-    let showing = organizer.load_performance(id)?;
+    let details = organizer.load_performance(id)?;
     let app = organizer.app.clone();
     let now_ms = organizer.localizer.now_ms();
     // Reading a stadium's seats takes milliseconds, so use a blocking thread.
@@ -126,11 +126,11 @@ pub(in crate::organizer) async fn show_live_sales(
     let seats = seats.ok_or_else(|| Problem::not_found("performance"))?;
     let takings = organizer.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
     let (add_ons, gaps) = AddOnTable::load(&organizer, RevenueScope::Performance(id)).await?;
-    let reservations = reservation_rows(&organizer, &showing)?;
-    let cancelled = RefundProgressView::load(&organizer, &showing, takings.as_deref()).await?;
-    let page = build_page(&organizer, &showing, &seats, &minutes, takings.as_deref(), reservations, &done);
+    let reservations = reservation_rows(&organizer, &details)?;
+    let cancelled = RefundProgressView::load(&organizer, &details, takings.as_deref()).await?;
+    let page = build_page(&organizer, &details, &seats, &minutes, takings.as_deref(), reservations, &done);
     let waitlist = organizer.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
-    let waiting_parties = showing
+    let waiting_parties = details
         .event
         .facts
         .waitlist_offers
@@ -140,7 +140,7 @@ pub(in crate::organizer) async fn show_live_sales(
 
 fn build_page(
     organizer: &OrganizerContext,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     seats: &SeatMapState,
     minutes: &[u32; WINDOW_MINUTES],
     takings: Option<&RevenueTotals>,
@@ -148,14 +148,14 @@ fn build_page(
     done: &str,
 ) -> LiveSalesPage {
     let localizer = &organizer.localizer;
-    let performance = &showing.performance;
-    let event = &showing.event;
+    let performance = &details.performance;
+    let event = &details.event;
     let counts = SeatStatusCounts::from_performance(&seats.performance);
-    let (hall, venue) = (distinct_hall_name(showing), format_venue(showing));
+    let (hall, venue) = (distinct_hall_name(details), format_venue(details));
     let schedule = performance.schedule;
-    let when = localizer.format_time(schedule.starts_at_ms, &showing.zone);
-    let from = localizer.format_time(schedule.on_sale_from_ms, &showing.zone);
-    let until = localizer.format_time(schedule.on_sale_until_ms, &showing.zone);
+    let when = localizer.format_time(schedule.starts_at_ms, &details.zone);
+    let from = localizer.format_time(schedule.on_sale_from_ms, &details.zone);
+    let until = localizer.format_time(schedule.on_sale_until_ms, &details.zone);
     let is_scheduled = performance.status == PerformanceStatus::Scheduled;
     LiveSalesPage {
         frame: organizer.layout(NavItem::Organize),
@@ -185,7 +185,7 @@ fn build_page(
         when,
         cancelled: None,
         moved: performance.moved_from_ms.filter(|_from| is_scheduled).map(|from_ms| {
-            let before = localizer.format_time(from_ms, &showing.zone);
+            let before = localizer.format_time(from_ms, &details.zone);
             let coming = localizer.count("org-coming", seats.performance.coming.into());
             format!("{} {coming}", localizer.with("org-moved-from", "before", &before.text))
         }),
@@ -213,7 +213,7 @@ fn build_page(
                 .then(|| localizer.count("org-refunds-failed", takings.refunds_failed)),
         }),
         minutes: OrdersPerMinuteChart::new(organizer, minutes),
-        rows: category_rows(organizer, showing, seats, takings),
+        rows: category_rows(organizer, details, seats, takings),
         reservations,
         is_scheduled,
     }
@@ -223,10 +223,10 @@ impl RefundProgressView {
     /// Returns `None` for a scheduled performance.
     async fn load(
         organizer: &OrganizerContext,
-        showing: &PerformanceDetails,
+        details: &PerformanceDetails,
         takings: Option<&RevenueTotals>,
     ) -> Result<Option<Self>, Failure> {
-        let performance = &showing.performance;
+        let performance = &details.performance;
         if performance.status == PerformanceStatus::Scheduled {
             return Ok(None);
         }
@@ -273,7 +273,7 @@ impl OrdersPerMinuteChart {
 /// Returns seat counts and revenue by price category.
 fn category_rows(
     organizer: &OrganizerContext,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
     seats: &SeatMapState,
     takings: Option<&RevenueTotals>,
 ) -> Vec<CategoryRow> {
@@ -295,7 +295,7 @@ fn category_rows(
         count.held += known.held;
         count.booked += known.booked;
     }
-    let currency = showing.performance.sale.currency;
+    let currency = details.performance.sale.currency;
     let rows = (0u8..).zip(&map.categories).zip(counts).map(|((index, category), counts)| {
         let number = |places: u32| localizer.format_number(places.into());
         let brought = takings.map(|takings| takings.categories.get(&index).copied().unwrap_or_default());

@@ -82,23 +82,23 @@ pub(in crate::organizer) async fn show_reschedule_form(
     if !is_still_scheduled(&details) {
         return Ok(redirect_to(&format!("/organizer/performances/{id}")));
     }
-    let mut filled = FormState::from_fields(FormValues::from_query(&uri));
-    organizer.localizer.normalize_time_fields(&details.venue.facts.country, &mut filled.fields);
+    let mut form_state = FormState::from_fields(FormValues::from_query(&uri));
+    organizer.localizer.normalize_time_fields(&details.venue.facts.country, &mut form_state.fields);
     let mut shown = None;
-    if filled.fields.contains("review") {
-        if let Some(schedule) = parse_new_schedule(&organizer, &details, &mut filled) {
-            shown = Some(build_preview(&organizer, &details, &filled.fields, schedule).await?);
+    if form_state.fields.contains("review") {
+        if let Some(schedule) = parse_new_schedule(&organizer, &details, &mut form_state) {
+            shown = Some(build_preview(&organizer, &details, &form_state.fields, schedule).await?);
         }
     } else {
         let start = format_local_minute(details.performance.schedule.starts_at_ms, &details.zone);
-        filled.fields.push("starts_at", start);
+        form_state.fields.push("starts_at", start);
     }
-    let mut page = build_page(&organizer, &details, &filled);
+    let mut page = build_page(&organizer, &details, &form_state);
     page.preview = shown;
-    if filled.faulty.is_empty() {
+    if form_state.faulty.is_empty() {
         organizer.render(&page)
     } else {
-        organizer.show_rejected_form(&filled, &page)
+        organizer.show_rejected_form(&form_state, &page)
     }
 }
 
@@ -109,17 +109,17 @@ pub(in crate::organizer) async fn reschedule_performance(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
-    let mut filled = FormState::from_submission(&posted);
-    organizer.localizer.normalize_time_fields(&details.venue.facts.country, &mut filled.fields);
-    let version = filled.version();
-    let schedule = parse_new_schedule(&organizer, &details, &mut filled);
+    let mut form_state = FormState::from_submission(&posted);
+    organizer.localizer.normalize_time_fields(&details.venue.facts.country, &mut form_state.fields);
+    let version = form_state.version();
+    let schedule = parse_new_schedule(&organizer, &details, &mut form_state);
     let action = schedule.map(|schedule| Action::Reschedule { performance: id, version, schedule });
-    match organizer.submit_action(&posted, &mut filled, action, first_pointer_segment).await? {
-        Some(_written) => Ok(redirect_to(&match calendar_url(&filled.fields) {
+    match organizer.submit_action(&posted, &mut form_state, action, first_pointer_segment).await? {
+        Some(_written) => Ok(redirect_to(&match calendar_url(&form_state.fields) {
             Some(calendar) => format!("{calendar}&done=move"),
             None => format!("/organizer/performances/{id}?done=rescheduled"),
         })),
-        None => organizer.show_rejected_form(&filled, &build_page(&organizer, &details, &filled)),
+        None => organizer.show_rejected_form(&form_state, &build_page(&organizer, &details, &form_state)),
     }
 }
 
@@ -145,9 +145,9 @@ fn describe_new_terms(
 fn parse_new_schedule(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
-    filled: &mut FormState,
+    form_state: &mut FormState,
 ) -> Option<Schedule> {
-    let FormState { fields, faulty, .. } = filled;
+    let FormState { fields, faulty, .. } = form_state;
     let before = details.performance.schedule;
     let form = TimesForm {
         starts_at: fields.get("starts_at"),
@@ -244,7 +244,7 @@ impl AffectedOrders {
 fn build_page(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> ReschedulingPage {
     let localizer = &organizer.localizer;
     let performance = &details.performance;
@@ -263,16 +263,16 @@ fn build_page(
         "zone",
         zone,
     ));
-    let form = FormView::new(localizer, format!("{here}/reschedule"), vec![group], filled);
+    let form = FormView::new(localizer, format!("{here}/reschedule"), vec![group], form_state);
     ReschedulingPage {
         frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, details, &when),
         lead: format!("{}, {}", event.facts.title, when.text),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         form: form
             .with_submit_label(localizer.t("org-reschedule-see"))
-            .with_cancel_link(calendar_url(&filled.fields).unwrap_or(here)),
-        calendar: calendar_url(&filled.fields),
+            .with_cancel_link(calendar_url(&form_state.fields).unwrap_or(here)),
+        calendar: calendar_url(&form_state.fields),
         preview: None,
     }
 }

@@ -18,14 +18,14 @@ pub(in crate::organizer) struct ReservationRow {
 /// Returns the performance's open reservations, oldest first.
 pub(in crate::organizer) fn reservation_rows(
     organizer: &OrganizerContext,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
 ) -> Result<Vec<ReservationRow>, Problem> {
-    let open = read_ledger(&organizer.app.replica, |ledger| ledger.reservations(showing.performance.id))?;
+    let open = read_ledger(&organizer.app.replica, |ledger| ledger.reservations(details.performance.id))?;
     let rows = open.into_iter().map(|(id, reservation, hold)| ReservationRow {
         name: reservation.name,
         phone: reservation.phone,
         tickets: organizer.localizer.format_number(hold.places.len() as u64),
-        call: CallReason::for_reservation(showing, id).map_or_else(String::new, |reason| {
+        call: CallReason::for_reservation(details, id).map_or_else(String::new, |reason| {
             organizer.localizer.t(match reason {
                 CallReason::Cancelled => "till-call-cancelled",
                 CallReason::Rescheduled => "till-call-rescheduled",

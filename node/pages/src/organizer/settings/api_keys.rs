@@ -67,12 +67,14 @@ pub(in crate::organizer) async fn update_api_keys(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let revoked = selected_key(&context, &posted.form)?;
-    let mut filled = FormState::from_submission(&posted);
-    match filled
+    let mut form_state = FormState::from_submission(&posted);
+    match form_state
         .record_result(Box::pin(apply_change(&context, revoked, &posted)).await, first_pointer_segment)?
     {
         Some(response) => Ok(response),
-        None => context.organizer.show_rejected_form(&filled, &build_page(&context, revoked, &filled).await),
+        None => context
+            .organizer
+            .show_rejected_form(&form_state, &build_page(&context, revoked, &form_state).await),
     }
 }
 
@@ -111,14 +113,14 @@ fn selected_key<'c>(
 async fn build_page(
     context: &OrganizationContext,
     revoked: Option<&ApiKey>,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> ApiKeysPage {
     let record = context.current_record();
     let creators = api_key_creators(context.caller.replica(), record.id).await;
     let (localizer, path) = (&context.organizer.localizer, routes::ORGANIZER_API_KEYS.path);
     let editor = if let Some(key) = revoked {
         context
-            .sensitive_form(path, FieldGroup::new(String::new(), Vec::new()), filled)
+            .sensitive_form(path, FieldGroup::new(String::new(), Vec::new()), form_state)
             .with_hidden_field("revoke", format_id(key.id))
             .with_submit_label(localizer.t("api-keys-revoke"))
             .with_cancel_link(path)
@@ -134,14 +136,14 @@ async fn build_page(
         ];
         fields.extend(context.membership_fields());
         let group = FieldGroup::new(localizer.t("api-keys-create"), fields);
-        context.sensitive_form(path, group, filled).with_submit_label(localizer.t("api-keys-create"))
+        context.sensitive_form(path, group, form_state).with_submit_label(localizer.t("api-keys-create"))
     };
     let shown = revoked.map_or(record.api_keys.as_slice(), std::slice::from_ref);
     ApiKeysPage {
         frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("api-keys-title"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         secret: None,
         keys: shown.iter().map(|key| key_row(context, key, creators.get(&key.id))).collect(),
         is_revoking: revoked.is_some(),

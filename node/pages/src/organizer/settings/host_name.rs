@@ -68,15 +68,15 @@ pub(in crate::organizer) async fn update_host_name(
         "remove" => host_claims::remove(caller, posted.idempotency_key(), id).await,
         _claim => host_claims::claim(caller, posted.idempotency_key(), id, &posted.form.get("name")).await,
     };
-    let mut filled = FormState::from_submission(&posted);
-    if filled.record_result(result, first_pointer_segment)?.is_some() {
+    let mut form = FormState::from_submission(&posted);
+    if form.record_result(result, first_pointer_segment)?.is_some() {
         return Ok(redirect_to(path));
     }
-    let page = build_page(&context, &filled).await?;
-    context.organizer.show_rejected_form(&filled, &page)
+    let page = build_page(&context, &form).await?;
+    context.organizer.show_rejected_form(&form, &page)
 }
 
-async fn build_page(context: &OrganizationContext, filled: &FormState) -> Result<HostNamePage, Problem> {
+async fn build_page(context: &OrganizationContext, form: &FormState) -> Result<HostNamePage, Problem> {
     let setup = host_claims::read(&context.caller, context.record.id).await?;
     let (localizer, action) = (&context.organizer.localizer, routes::ORGANIZER_HOST_NAME.path);
     let (title, hint) = if setup.is_some() {
@@ -86,14 +86,14 @@ async fn build_page(context: &OrganizationContext, filled: &FormState) -> Result
     };
     let name = Field::text("name", localizer.t("host-name")).with_hint(localizer.t(hint));
     let host_form =
-        context.sensitive_form(action, FieldGroup::new(localizer.t(title), vec![name.required()]), filled);
+        context.sensitive_form(action, FieldGroup::new(localizer.t(title), vec![name.required()]), form);
     let replaces = setup.as_ref().and_then(|setup| setup.replaces.as_ref());
     let replacement_note = replaces.map(|name| localizer.with("host-replacing", "name", name));
     Ok(HostNamePage {
         frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("host-title"),
-        problem: filled.problem_view(),
+        problem: form.problem_view(),
         check_note: None,
         url: setup.as_ref().and_then(|setup| setup.url.clone()),
         steps: setup.map(|setup| build_steps(context, setup)).unwrap_or_default(),

@@ -46,20 +46,20 @@ pub(in crate::organizer) async fn save_invoicing(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
-    let mut filled = FormState::from_submission(&posted);
-    let settings = read_form(&posted.form, &mut filled.faulty);
+    let mut form_state = FormState::from_submission(&posted);
+    let settings = read_form(&posted.form, &mut form_state.faulty);
     // Blank taxes are dropped, so the others are renumbered to match the pointers of the errors.
-    filled.fields = to_fields(&settings);
-    filled.fields.map_values("payment_days", |_parsed| posted.form.get("payment_days"));
+    form_state.fields = to_fields(&settings);
+    form_state.fields.map_values("payment_days", |_parsed| posted.form.get("payment_days"));
     let tax_count = settings.taxes.len();
-    if filled.faulty.is_empty() {
+    if form_state.faulty.is_empty() {
         let result =
             save_settings(&context.caller, posted.idempotency_key(), context.record.id, settings).await;
-        if filled.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {
+        if form_state.record_result(result, |pointer| pointer.replace('/', "-"))?.is_some() {
             return Ok(redirect_to("/organizer/invoicing?saved"));
         }
     }
-    context.organizer.show_rejected_form(&filled, &build_page(&context, &filled, tax_count))
+    context.organizer.show_rejected_form(&form_state, &build_page(&context, &form_state, tax_count))
 }
 
 fn read_form(form: &FormValues, errors: &mut FieldErrors) -> InvoiceSettingsForm {
@@ -115,7 +115,7 @@ fn push_fields(fields: &mut FormValues, prefix: &str, value: &Value) {
 }
 
 /// Builds the page with one blank tax after the `tax_count` described ones.
-fn build_page(context: &OrganizationContext, filled: &FormState, tax_count: usize) -> InvoicingPage {
+fn build_page(context: &OrganizationContext, form_state: &FormState, tax_count: usize) -> InvoicingPage {
     let (localizer, action) = (&context.organizer.localizer, routes::ORGANIZER_INVOICING.path);
     let options =
         [("", "invoicing-check-default"), ("true", "invoicing-check-on"), ("false", "invoicing-check-off")];
@@ -140,9 +140,9 @@ fn build_page(context: &OrganizationContext, filled: &FormState, tax_count: usiz
         frame: context.organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("invoicing-settings"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         is_saved: false,
-        settings_form: context.sensitive_form_after(action, groups, bank, filled),
+        settings_form: context.sensitive_form_after(action, groups, bank, form_state),
     }
 }
 

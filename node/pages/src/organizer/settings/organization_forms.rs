@@ -60,9 +60,9 @@ impl OrganizationContext {
         &self,
         action: &str,
         groups: Vec<FieldGroup>,
-        filled: &FormState,
+        form_state: &FormState,
     ) -> FormView {
-        FormView::new(&self.organizer.localizer, action.to_owned(), groups, filled)
+        FormView::new(&self.organizer.localizer, action.to_owned(), groups, form_state)
             .with_hidden_field("organization", self.record.id.to_string())
     }
 
@@ -71,9 +71,9 @@ impl OrganizationContext {
         &self,
         action: &str,
         group: FieldGroup,
-        filled: &FormState,
+        form_state: &FormState,
     ) -> FormView {
-        self.sensitive_form_after(action, Vec::new(), group, filled)
+        self.sensitive_form_after(action, Vec::new(), group, form_state)
     }
 
     /// Like [`sensitive_form`](Self::sensitive_form), with other `groups` first.
@@ -82,18 +82,19 @@ impl OrganizationContext {
         action: &str,
         mut groups: Vec<FieldGroup>,
         mut group: FieldGroup,
-        filled: &FormState,
+        form_state: &FormState,
     ) -> FormView {
         let localizer = &self.organizer.localizer;
         // The session may be older than the second factor.
-        let was_asked = filled.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
+        let was_asked =
+            form_state.problem.as_ref().is_some_and(|problem| problem.code().starts_with("code-"));
         if was_asked || self.caller.claims.is_some_and(|claims| claims.roles.has_second_factor()) {
             let code = Field::text("code", localizer.t("two-factor-code"))
                 .with_hint(localizer.t("two-factor-code-hint"));
             group.fields.push(code.autocomplete("one-time-code").required());
         }
         groups.extend((!group.fields.is_empty()).then_some(group));
-        let mut form = self.form(action, groups, filled);
+        let mut form = self.form(action, groups, form_state);
         // A code works only once.
         let fields = form.groups.iter_mut().flat_map(|group| &mut group.fields);
         fields.filter(|field| field.name == "code").for_each(|field| field.value.clear());

@@ -74,7 +74,7 @@ pub(in crate::organizer) async fn start_onboarding(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
-    let mut filled = FormState::from_submission(&posted);
+    let mut form_state = FormState::from_submission(&posted);
     let return_url = storefront_url + routes::ORGANIZER_PAYOUTS.path;
     let (caller, key, id) = (&context.caller, posted.idempotency_key(), context.record.id);
     let country = posted.form.get_non_empty("country");
@@ -95,16 +95,22 @@ pub(in crate::organizer) async fn start_onboarding(
             payouts::start_onboarding(caller, key, id, &return_url, country.as_deref()).await.map(Some)
         }
     };
-    let Some(url) = filled.record_result(started, first_pointer_segment)? else {
+    let Some(url) = form_state.record_result(started, first_pointer_segment)? else {
         let status = payouts::check_payouts(&context.caller, context.record.id).await?;
-        return context.organizer.show_rejected_form(&filled, &build_page(&context, status, &filled).await);
+        return context
+            .organizer
+            .show_rejected_form(&form_state, &build_page(&context, status, &form_state).await);
     };
     let Some(url) = url else { return Ok(redirect_to(routes::ORGANIZER_PAYOUTS.path)) };
-    let page = build_page(&context, PayoutStatus::Onboarding, &filled).await;
+    let page = build_page(&context, PayoutStatus::Onboarding, &form_state).await;
     context.organizer.render(&PayoutsPage { onboarding_url: Some(url), ..page })
 }
 
-async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled: &FormState) -> PayoutsPage {
+async fn build_page(
+    context: &OrganizationContext,
+    status: PayoutStatus,
+    form_state: &FormState,
+) -> PayoutsPage {
     let (localizer, page_context) = (&context.organizer.localizer, &context.organizer.page_context);
     let (record, origin) =
         (context.current_record(), payouts::payout_origin(&page_context.app, context.record.id));
@@ -136,7 +142,7 @@ async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled:
         frame: page_context.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("payouts-title"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         status: status.name(),
         account,
         creator: describe_creator(localizer, creator.as_ref()),
@@ -154,7 +160,7 @@ async fn build_page(context: &OrganizationContext, status: PayoutStatus, filled:
             context.sensitive_form(
                 routes::ORGANIZER_PAYOUTS.path,
                 FieldGroup::new(String::new(), fields),
-                filled,
+                form_state,
             )
         }),
         payout_import: payout_import.filter(|_import| has_gateway),
@@ -217,11 +223,11 @@ async fn import_section(context: &OrganizationContext) -> Option<(String, FormVi
     let venues = Books::new(&app.replica, &context.organizer.grant).venues.into_iter();
     let options = venues.map(|listed| FieldOption::new(listed.id.to_string(), listed.name)).collect();
     let field = Field::select("venue_id", localizer.t("payouts-import-venue"), options).required();
-    let filled = FormState::from_fields(FormValues::from_pairs([("venue_id", venue.id.to_string())]));
+    let form_state = FormState::from_fields(FormValues::from_pairs([("venue_id", venue.id.to_string())]));
     let form = context.form(
         routes::ORGANIZER_PAYOUTS.path,
         vec![FieldGroup::new(String::new(), vec![field])],
-        &filled,
+        &form_state,
     );
     Some((
         progress,

@@ -81,15 +81,15 @@ pub(in crate::organizer) async fn update_settings(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
-    let (form, filled) = (&posted.form, FormState::from_submission(&posted));
+    let (form, form_state) = (&posted.form, FormState::from_submission(&posted));
     let action = form.get("do");
     // Repeating these edits has no further effect, so they need no idempotency key.
     if matches!(action.as_str(), "share" | "unshare" | "overlap" | "consent") {
         let result = change_share(&context, &action, form).await;
-        return show_result(&context, Section::Share, filled, result);
+        return show_result(&context, Section::Share, form_state, result);
     }
     let result = async { context.change(None, Edit::Profile(read_profile(form)?)).await }.await;
-    show_result(&context, Section::Profile, filled, result)
+    show_result(&context, Section::Profile, form_state, result)
 }
 
 async fn change_share(context: &OrganizationContext, action: &str, form: &FormValues) -> Result<(), Problem> {
@@ -110,30 +110,32 @@ pub(in crate::organizer) async fn update_policy(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
-    let mut filled = FormState::from_submission(&posted);
-    let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut filled.faulty);
-    if !filled.faulty.is_empty() {
+    let mut form_state = FormState::from_submission(&posted);
+    let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut form_state.faulty);
+    if !form_state.faulty.is_empty() {
         return context
             .organizer
-            .show_rejected_form(&filled, &build_page(&context, Some((Section::Policy, &filled))));
+            .show_rejected_form(&form_state, &build_page(&context, Some((Section::Policy, &form_state))));
     }
     let policy = SecurityPolicy {
         requires_second_factor: posted.form.contains("requires_second_factor"),
         session_max_ms: minutes.map(|minutes| minutes.saturating_mul(MINUTE_MS)),
     };
     let result = context.change(posted.idempotency_key(), Edit::Policy(policy)).await;
-    show_result(&context, Section::Policy, filled, result)
+    show_result(&context, Section::Policy, form_state, result)
 }
 
 fn show_result(
     context: &OrganizationContext,
     section: Section,
-    mut filled: FormState,
+    mut form_state: FormState,
     result: Result<(), Problem>,
 ) -> Result<Response, Problem> {
-    match filled.record_result(result, first_pointer_segment)? {
+    match form_state.record_result(result, first_pointer_segment)? {
         Some(()) => Ok(redirect_to("/organizer/settings?saved")),
-        None => context.organizer.show_rejected_form(&filled, &build_page(context, Some((section, &filled)))),
+        None => context
+            .organizer
+            .show_rejected_form(&form_state, &build_page(context, Some((section, &form_state)))),
     }
 }
 
@@ -207,7 +209,7 @@ fn stored_values(context: &OrganizationContext) -> FormState {
     ]))
 }
 
-fn profile_form(context: &OrganizationContext, filled: &FormState) -> FormView {
+fn profile_form(context: &OrganizationContext, form_state: &FormState) -> FormView {
     let localizer = &context.organizer.localizer;
     let terms = Field::with_kind("textarea", "terms", localizer.t("settings-terms"));
     let fields = vec![
@@ -222,10 +224,10 @@ fn profile_form(context: &OrganizationContext, filled: &FormState) -> FormView {
     ];
     let group = FieldGroup::new(localizer.t("settings-profile"), fields)
         .with_hint(localizer.t("settings-profile-hint"));
-    context.form(routes::ORGANIZER_SETTINGS.path, vec![group], filled)
+    context.form(routes::ORGANIZER_SETTINGS.path, vec![group], form_state)
 }
 
-fn policy_form(context: &OrganizationContext, filled: &FormState) -> FormView {
+fn policy_form(context: &OrganizationContext, form_state: &FormState) -> FormView {
     let localizer = &context.organizer.localizer;
     let options = vec![FieldOption::new("true", localizer.t("settings-second-factor-required"))];
     let required =
@@ -236,10 +238,10 @@ fn policy_form(context: &OrganizationContext, filled: &FormState) -> FormView {
             .with_hint(localizer.t("settings-session-hint")),
     ];
     let group = FieldGroup::new(localizer.t("settings-policy"), fields);
-    context.sensitive_form(routes::ORGANIZER_POLICY_POST.path, group, filled)
+    context.sensitive_form(routes::ORGANIZER_POLICY_POST.path, group, form_state)
 }
 
-fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormView> {
+fn share_form(context: &OrganizationContext, form_state: &FormState) -> Option<FormView> {
     let (localizer, venues) = (&context.organizer.localizer, context.venue_options());
     if venues.is_empty() {
         return None;
@@ -250,7 +252,7 @@ fn share_form(context: &OrganizationContext, filled: &FormState) -> Option<FormV
     ];
     let group =
         FieldGroup::new(localizer.t("settings-share"), fields).with_hint(localizer.t("settings-share-hint"));
-    let form = context.form(routes::ORGANIZER_SHARES_POST.path, vec![group], filled);
+    let form = context.form(routes::ORGANIZER_SHARES_POST.path, vec![group], form_state);
     Some(form.with_hidden_field("do", "share").with_submit_label(localizer.t("settings-share")))
 }
 

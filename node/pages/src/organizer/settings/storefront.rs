@@ -42,15 +42,15 @@ pub(in crate::organizer) async fn save_slug(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
-    let mut filled = FormState::from_submission(&posted);
+    let mut form_state = FormState::from_submission(&posted);
     // Phones capitalize the first letter.
     let slug = posted.form.get("slug").to_ascii_lowercase();
     let result = set_slug(&context.caller, posted.idempotency_key(), context.record.id, slug.trim()).await;
-    if filled.record_result(result, first_pointer_segment)?.is_some() {
+    if form_state.record_result(result, first_pointer_segment)?.is_some() {
         return Ok(redirect_to("/organizer/storefront?saved"));
     }
-    let page = build_page(&context, Some(&filled)).await?;
-    context.organizer.show_rejected_form(&filled, &page)
+    let page = build_page(&context, Some(&form_state)).await?;
+    context.organizer.show_rejected_form(&form_state, &page)
 }
 
 async fn build_page(
@@ -60,7 +60,7 @@ async fn build_page(
     let (page_context, localizer) = (&context.organizer.page_context, &context.organizer.localizer);
     let settings = read_settings(&context.caller, context.record.id, &page_context.absolute_url("")).await?;
     let stored = FormState::from_fields(FormValues::from_pairs([("slug", settings.slug.clone())]));
-    let (filled, texts) = (rejected.unwrap_or(&stored), page_context.texts());
+    let (form_state, texts) = (rejected.unwrap_or(&stored), page_context.texts());
     let hint = texts.with("storefront-slug-hint", "url", page_context.absolute_url("/s/"));
     let field = Field::text("slug", localizer.t("storefront-slug")).required().with_hint(hint);
     let group = FieldGroup::new(localizer.t("storefront-change"), vec![field]).with_hint(texts.with(
@@ -68,12 +68,12 @@ async fn build_page(
         "most",
         SLUGS_MAX,
     ));
-    let form = context.form(routes::ORGANIZER_STOREFRONT.path, vec![group], filled);
+    let form = context.form(routes::ORGANIZER_STOREFRONT.path, vec![group], form_state);
     Ok(StorefrontPage {
         frame: page_context.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("storefront-title"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         is_saved: false,
         settings,
         slug_form: context.record.status.is_approved().then_some(form),

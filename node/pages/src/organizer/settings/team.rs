@@ -69,12 +69,12 @@ pub(in crate::organizer) async fn show_team(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load(page_context).await?;
     let query = FormValues::from_query(&uri);
-    let (member, mut filled) = (selected_member(&context, &query)?, FormState::default());
+    let (member, mut form_state) = (selected_member(&context, &query)?, FormState::default());
     if let Some(member) = member {
-        filled.fields.push("role", member.membership.role.name());
-        member.membership.venues.iter().for_each(|venue| filled.fields.push("venues", venue.to_string()));
+        form_state.fields.push("role", member.membership.role.name());
+        member.membership.venues.iter().for_each(|venue| form_state.fields.push("venues", venue.to_string()));
     }
-    let mut page = build_page(&context, member, &filled).await?;
+    let mut page = build_page(&context, member, &form_state).await?;
     if member.is_none() && query.contains("credentials") {
         page.credentials = Some(CredentialSection::load(&context, None).await?);
     }
@@ -88,12 +88,14 @@ pub(in crate::organizer) async fn update_team(
 ) -> Result<Response, Problem> {
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?;
-    let mut filled = FormState::from_submission(&posted);
-    match filled
+    let mut form_state = FormState::from_submission(&posted);
+    match form_state
         .record_result(Box::pin(apply_change(&context, member, &posted)).await, first_pointer_segment)?
     {
         Some(response) => Ok(response),
-        None => context.organizer.show_rejected_form(&filled, &build_page(&context, member, &filled).await?),
+        None => context
+            .organizer
+            .show_rejected_form(&form_state, &build_page(&context, member, &form_state).await?),
     }
 }
 
@@ -105,13 +107,13 @@ pub(in crate::organizer) async fn remove_member(
     let context = OrganizationContext::load_for(page_context, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?.ok_or_else(|| Problem::not_found("member"))?;
     let removed = set_access(&context, member, None, &posted);
-    let mut filled = FormState::from_submission(&posted);
-    match filled.record_result(removed.await, first_pointer_segment)? {
+    let mut form_state = FormState::from_submission(&posted);
+    match form_state.record_result(removed.await, first_pointer_segment)? {
         Some(()) if member.account == context.organizer.grant.account => Ok(redirect_to("/account")),
         Some(()) => Ok(redirect_to(routes::ORGANIZER_TEAM.path)),
-        None => {
-            context.organizer.show_rejected_form(&filled, &build_page(&context, Some(member), &filled).await?)
-        }
+        None => context
+            .organizer
+            .show_rejected_form(&form_state, &build_page(&context, Some(member), &form_state).await?),
     }
 }
 
@@ -175,7 +177,7 @@ fn selected_member<'c>(
 async fn build_page(
     context: &OrganizationContext,
     selected: Option<&Member>,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Result<TeamPage, Problem> {
     let (organizer, localizer, record) = (&context.organizer, &context.organizer.localizer, &context.record);
     let shown = selected.map_or(record.members.as_slice(), std::slice::from_ref);
@@ -209,7 +211,7 @@ async fn build_page(
         frame: organizer.layout(NavItem::Organize),
         trail: vec![Breadcrumb::dashboard(localizer)],
         heading: localizer.t("team-title"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         organization_id: record.id.to_string(),
         is_invited: false,
         link: None,
@@ -218,7 +220,7 @@ async fn build_page(
         members,
         invitations,
         credentials,
-        editor: build_form(context, selected, filled),
+        editor: build_form(context, selected, form_state),
         removal,
         roles: MemberRole::ALL.into_iter().map(describe).collect(),
     })
@@ -228,7 +230,7 @@ async fn build_page(
 fn build_form(
     context: &OrganizationContext,
     selected: Option<&Member>,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Option<FormView> {
     let (localizer, path) = (&context.organizer.localizer, routes::ORGANIZER_TEAM.path);
     let can_manage = context.organizer.grant.has(Permission::ManageTeam);
@@ -242,13 +244,13 @@ fn build_form(
             };
             fields.push(keep.with_hint(localizer.t("credentials-keep-hint")).full_width());
         }
-        let form = context.sensitive_form(path, FieldGroup::new(String::new(), fields), filled);
+        let form = context.sensitive_form(path, FieldGroup::new(String::new(), fields), form_state);
         return Some(form.with_hidden_field("member", member.account.to_string()));
     }
     fields.insert(0, Field::with_kind("email", "email", localizer.t("team-email")).required());
     let group = FieldGroup::new(localizer.t("team-invite"), fields);
     can_manage.then(|| {
-        context.sensitive_form(path, group, filled).with_submit_label(localizer.t("team-invite-send"))
+        context.sensitive_form(path, group, form_state).with_submit_label(localizer.t("team-invite-send"))
     })
 }
 

@@ -81,14 +81,14 @@ pub(in crate::organizer) async fn show_seat_kills(
     organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
 ) -> Result<Response, Problem> {
-    let showing = organizer.load_performance(id)?;
+    let details = organizer.load_performance(id)?;
     let frame = organizer.layout(NavItem::Organize);
     let now_ms = organizer.app.now_ms();
     organizer.render(&SeatKillsPage {
         performance_id: id.to_string(),
-        title: showing.event.facts.title.clone(),
-        when: frame.texts().format_time(showing.performance.schedule.starts_at_ms, &showing.zone, now_ms),
-        hall: showing.hall.name.clone(),
+        title: details.event.facts.title.clone(),
+        when: frame.texts().format_time(details.performance.schedule.starts_at_ms, &details.zone, now_ms),
+        hall: details.hall.name.clone(),
         frame,
     })
 }

@@ -133,8 +133,8 @@ pub(in crate::organizer) async fn show_new_venue(
     if !fields.contains("kind") {
         fields.push("kind", "theater");
     }
-    let filled = FormState::from_fields(fields);
-    organizer.render(&build_new_page(&organizer, &filled))
+    let form_state = FormState::from_fields(fields);
+    organizer.render(&build_new_page(&organizer, &form_state))
 }
 
 /// Creates a venue.
@@ -142,29 +142,26 @@ pub(in crate::organizer) async fn create_venue(
     organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let mut filled = FormState::from_submission(&posted);
-    let key = filled.fields.get_non_empty("key");
-    let action = parse_venue_form(&organizer.localizer, &mut filled, None).map(|facts| Action::CreateVenue {
-        number: None,
-        key,
-        facts,
-    });
+    let mut form_state = FormState::from_submission(&posted);
+    let key = form_state.fields.get_non_empty("key");
+    let action = parse_venue_form(&organizer.localizer, &mut form_state, None)
+        .map(|facts| Action::CreateVenue { number: None, key, facts });
     match organizer
-        .submit_create_action(&posted, &mut filled, action, field_for_pointer, CreatedEntity::venue)
+        .submit_create_action(&posted, &mut form_state, action, field_for_pointer, CreatedEntity::venue)
         .await?
     {
         Some(id) => Ok(redirect_to(&format!("/organizer/venues/{id}"))),
-        None => organizer.show_rejected_form(&filled, &build_new_page(&organizer, &filled)),
+        None => organizer.show_rejected_form(&form_state, &build_new_page(&organizer, &form_state)),
     }
 }
 
-fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> VenuePage {
+fn build_new_page(organizer: &OrganizerContext, form_state: &FormState) -> VenuePage {
     let localizer = &organizer.localizer;
     let form = FormView::new(
         localizer,
         "/organizer/venues/new".to_owned(),
-        visible_groups(localizer, true, &filled.fields),
-        filled,
+        visible_groups(localizer, true, &form_state.fields),
+        form_state,
     );
     VenuePage {
         frame: organizer.layout(NavItem::Organize),
@@ -173,7 +170,7 @@ fn build_new_page(organizer: &OrganizerContext, filled: &FormState) -> VenuePage
             Breadcrumb::new("/organizer/venues", localizer.t("org-venues")),
         ],
         heading: localizer.t("org-venue-new"),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         form: form.with_submit_label(localizer.t("org-venue-make")).with_cancel_link("/organizer/venues"),
         known: None,
     }
@@ -199,15 +196,15 @@ pub(in crate::organizer) async fn update_venue(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let venue = organizer.load_venue(id)?;
-    let mut filled = FormState::from_submission(&posted);
-    let version = filled.version();
-    let action = parse_venue_form(&organizer.localizer, &mut filled, venue.facts.tax())
+    let mut form_state = FormState::from_submission(&posted);
+    let version = form_state.version();
+    let action = parse_venue_form(&organizer.localizer, &mut form_state, venue.facts.tax())
         .map(|facts| Action::UpdateVenue { venue: id, version, facts });
-    match organizer.submit_action(&posted, &mut filled, action, field_for_pointer).await? {
+    match organizer.submit_action(&posted, &mut form_state, action, field_for_pointer).await? {
         Some(_written) => Ok(redirect_to(&format!("/organizer/venues/{id}"))),
         None => {
-            filled.refresh_after_conflict(venue_to_fields(&organizer.localizer, &venue));
-            organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &venue, &filled))
+            form_state.refresh_after_conflict(venue_to_fields(&organizer.localizer, &venue));
+            organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &venue, &form_state))
         }
     }
 }
@@ -219,15 +216,15 @@ pub(in crate::organizer) async fn delete_venue(
     posted: PostedForm<EmptyForm>,
 ) -> Result<Response, Problem> {
     let venue = organizer.load_venue(id)?;
-    let mut filled = FormState::from_fields(venue_to_fields(&organizer.localizer, &venue));
+    let mut form_state = FormState::from_fields(venue_to_fields(&organizer.localizer, &venue));
     let action = Action::DeleteVenue { venue: id, version: None };
-    match organizer.submit_action(&posted, &mut filled, Some(action), field_for_pointer).await? {
+    match organizer.submit_action(&posted, &mut form_state, Some(action), field_for_pointer).await? {
         Some(_gone) => Ok(redirect_to("/organizer/venues")),
-        None => organizer.show_rejected_form(&filled, &build_edit_page(&organizer, &venue, &filled)),
+        None => organizer.show_rejected_form(&form_state, &build_edit_page(&organizer, &venue, &form_state)),
     }
 }
 
-fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, filled: &FormState) -> VenuePage {
+fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, form_state: &FormState) -> VenuePage {
     let localizer = &organizer.localizer;
     let here = format!("/organizer/venues/{}", venue.id);
     let catalog = organizer.app.replica.catalog_cache().read();
@@ -257,7 +254,8 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, filled: &FormSta
         embed_line: crate::catalog::embed::embed_snippet(&organizer.page_context, venue.id),
         halls: halls.collect(),
     };
-    let form = FormView::new(localizer, here, visible_groups(localizer, false, &filled.fields), filled);
+    let form =
+        FormView::new(localizer, here, visible_groups(localizer, false, &form_state.fields), form_state);
     VenuePage {
         frame: organizer.layout(NavItem::Organize),
         trail: vec![
@@ -265,8 +263,8 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, filled: &FormSta
             Breadcrumb::new("/organizer/venues", localizer.t("org-venues")),
         ],
         heading: venue.facts.name.clone(),
-        problem: filled.problem_view(),
-        form: form.with_hidden_field("version", filled.fields.get("version")),
+        problem: form_state.problem_view(),
+        form: form.with_hidden_field("version", form_state.fields.get("version")),
         known: Some(known),
     }
 }
@@ -411,10 +409,10 @@ fn field_for_pointer(pointer: &str) -> String {
 
 fn parse_venue_form(
     localizer: &Localizer,
-    filled: &mut FormState,
+    form_state: &mut FormState,
     stored_tax: Option<Tax>,
 ) -> Option<VenueDetails> {
-    let FormState { fields, faulty, .. } = filled;
+    let FormState { fields, faulty, .. } = form_state;
     let mut groups = field_groups(localizer, true, String::new());
     // Latitude and longitude are two form fields but one JSON value, so they are parsed separately.
     groups.iter_mut().for_each(|group| group.fields.retain(|field| !["lat", "lon"].contains(&&*field.name)));
@@ -427,7 +425,7 @@ fn parse_venue_form(
     let [before, after] = [stored_tax, facts.as_ref()?.tax()].map(PartialTerms::from_tax);
     let context = WarningContext::new(localizer.texts(), localizer.now_ms()).replacing(&before);
     let messages = terms_warnings(&after, &context).into_iter().map(|warning| warning.message).collect();
-    if filled.confirm_warnings(messages) { facts } else { None }
+    if form_state.confirm_warnings(messages) { facts } else { None }
 }
 
 fn parse_coordinates(fields: &FormValues, faulty: &mut FieldErrors) -> Option<CoordinatesForm> {

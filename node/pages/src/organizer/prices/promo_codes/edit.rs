@@ -36,22 +36,23 @@ pub(super) async fn show(
     venue: &str,
 ) -> Result<Response, Problem> {
     let (code, choices) = (load(organizer, event, text, venue).await?, EventChoices::new(organizer, event));
-    let filled = FormState::from_fields(current_fields(&code, &choices));
-    organizer.render(&build_page(organizer, event, &code, &choices, &filled)?)
+    let form_state = FormState::from_fields(current_fields(&code, &choices));
+    organizer.render(&build_page(organizer, event, &code, &choices, &form_state)?)
 }
 
 /// Saves the fields that differ from the stored code, so that an untouched time keeps its seconds and its offset.
 pub(super) async fn submit(
     organizer: &OrganizerContext,
     event: EventId,
-    mut filled: FormState,
+    mut form_state: FormState,
 ) -> Result<Response, Problem> {
-    let code = load(organizer, event, &filled.fields.get("code"), &filled.fields.get("venue")).await?;
+    let code =
+        load(organizer, event, &form_state.fields.get("code"), &form_state.fields.get("venue")).await?;
     let choices = EventChoices::new(organizer, event);
-    let (form, current) = (parse_form(&mut filled), current_fields(&code, &choices));
-    if filled.faulty.is_empty() {
+    let (form, current) = (parse_form(&mut form_state), current_fields(&code, &choices));
+    if form_state.faulty.is_empty() {
         let is_changed =
-            |name: &str| filled.fields.contains(name) && filled.fields.get(name) != current.get(name);
+            |name: &str| form_state.fields.contains(name) && form_state.fields.get(name) != current.get(name);
         let mut patch = PromoCodePatch::default();
         patch.max_uses = is_changed("max_uses").then_some(form.max_uses);
         patch.budget = is_changed("budget").then_some(form.budget);
@@ -62,11 +63,11 @@ pub(super) async fn submit(
         let context = organizer.context();
         let saved =
             promo_management::edit_code(&context, event, (code.code.as_str(), code.venue), patch).await;
-        if filled.record_result(saved, first_pointer_segment)?.is_some() {
+        if form_state.record_result(saved, first_pointer_segment)?.is_some() {
             return Ok(redirect_to(&format!("{}?q={}", page_path(event), url_encode(&code.code))));
         }
     }
-    organizer.show_rejected_form(&filled, &build_page(organizer, event, &code, &choices, &filled)?)
+    organizer.show_rejected_form(&form_state, &build_page(organizer, event, &code, &choices, &form_state)?)
 }
 
 async fn load(
@@ -109,7 +110,7 @@ fn build_page(
     event: EventId,
     code: &PromoCode,
     choices: &EventChoices,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Result<EditPage, Problem> {
     let (localizer, list, editable) = (&organizer.localizer, page_path(event), current_fields(code, choices));
     let mut groups = form_groups(organizer, choices);
@@ -125,7 +126,7 @@ fn build_page(
         }
     }
     groups.retain(|group| !group.fields.is_empty());
-    let mut form = FormView::new(localizer, list.clone(), groups, filled)
+    let mut form = FormView::new(localizer, list.clone(), groups, form_state)
         .with_cancel_link(list.as_str())
         .with_hidden_field("action", "edit")
         .with_hidden_field("code", code.code.as_str())
@@ -142,7 +143,7 @@ fn build_page(
             Breadcrumb::new(list, localizer.t("promo-title")),
         ],
         title: localizer.with("promo-edit-title", "code", &code.code),
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         form,
     })
 }

@@ -154,19 +154,19 @@ pub(in crate::organizer) async fn submit_codes(
         promo_management::change_code(&context, id, (code.as_str(), venue), change).await?;
         return Ok(redirect_to(&here));
     }
-    let mut filled = FormState::from_submission(&posted);
-    let form = parse_form(&mut filled);
-    if filled.faulty.is_empty() {
+    let mut form_state = FormState::from_submission(&posted);
+    let form = parse_form(&mut form_state);
+    if form_state.faulty.is_empty() {
         let keys = (posted.idempotency_key(), posted.derive_secret());
         let created = promo_management::create_codes(&context, id, form, keys).await;
-        if let Some((first, texts)) = filled.record_result(created, field_for_pointer)? {
+        if let Some((first, texts)) = form_state.record_result(created, field_for_pointer)? {
             // Both texts are valid codes or empty, so they need no escaping.
             let search = if texts.len() == 1 { first.code } else { posted.form.get("code") };
             return Ok(redirect_to(&format!("{here}?made={}&q={}", texts.len(), url_encode(&search))));
         }
     }
-    let page = Box::pin(build_page(&organizer, id, &CodeListQuery::default(), &filled)).await?;
-    organizer.show_rejected_form(&filled, &page)
+    let page = Box::pin(build_page(&organizer, id, &CodeListQuery::default(), &form_state)).await?;
+    organizer.show_rejected_form(&form_state, &page)
 }
 
 /// Downloads all codes. Fails if a venue does not respond, because a file cannot show that it is incomplete.
@@ -195,7 +195,7 @@ async fn build_page(
     organizer: &OrganizerContext,
     id: EventId,
     query: &CodeListQuery,
-    filled: &FormState,
+    form_state: &FormState,
 ) -> Result<CodesPage, Problem> {
     let event = organizer.load_event(id)?;
     let (search, limit) = (normalize_promo_code(&query.q), query.skip.saturating_add(CODES_PER_PAGE + 1));
@@ -231,13 +231,13 @@ async fn build_page(
             Breadcrumb::dashboard(localizer),
             Breadcrumb::new(format!("/organizer/events/{id}"), event.facts.title.clone()),
         ],
-        problem: filled.problem_view(),
+        problem: form_state.problem_view(),
         made: query.made.map(|count| localizer.count("promo-created", count)),
         is_partial: !list.unreachable.is_empty(),
         has_codes,
         rows: shown.map(|(code, usage)| CodeRow::new(organizer, &choices, &link, code, *usage)).collect(),
         next,
-        form: FormView::new(localizer, here.clone(), form_groups(organizer, &choices), filled)
+        form: FormView::new(localizer, here.clone(), form_groups(organizer, &choices), form_state)
             .with_submit_label(localizer.t("promo-create")),
         search,
         link_targets,
@@ -448,8 +448,8 @@ fn field_for_pointer(pointer: &str) -> String {
 }
 
 /// Converts the fields to the API's form, and records those that cannot be read.
-fn parse_form(filled: &mut FormState) -> PromoCodeForm {
-    let FormState { fields, faulty, .. } = filled;
+fn parse_form(form_state: &mut FormState) -> PromoCodeForm {
+    let FormState { fields, faulty, .. } = form_state;
     let (kind, value) = (fields.get("discount"), fields.get(DISCOUNT_VALUE));
     if DISCOUNT_KINDS.contains(&kind.as_str()) {
         if value.is_empty() {

@@ -55,9 +55,9 @@ struct SalesCurve {
 /// counted.
 pub(super) async fn build_pace_chart(
     organizer: &OrganizerContext,
-    showing: &PerformanceDetails,
+    details: &PerformanceDetails,
 ) -> Result<Option<PaceChart>, Problem> {
-    let own = &showing.performance;
+    let own = &details.performance;
     let dates: Vec<Arc<Performance>> = {
         let catalog = organizer.app.replica.catalog_cache().read();
         let earlier = catalog
@@ -77,7 +77,7 @@ pub(super) async fn build_pace_chart(
     }
     let day = |at_ms: u64| {
         let at = i64::try_from(at_ms).ok().and_then(|at| jiff::Timestamp::from_millisecond(at).ok());
-        date_to_day(showing.zone.to_datetime(at.unwrap_or(jiff::Timestamp::MAX)).date())
+        date_to_day(details.zone.to_datetime(at.unwrap_or(jiff::Timestamp::MAX)).date())
     };
     let today = day(organizer.localizer.now_ms());
     let curves: Vec<SalesCurve> =
