@@ -72,8 +72,12 @@ export class Setup {
         make("button", { class: "button quiet" }, t("door-setup-go"))));
     const ways = [office ? this.#clerk(office) : this.#localOffices(), device];
     if (ended === "scanner") ways.reverse();
-    if (document.body.dataset.signedIn === "true") ways.unshift(this.#offices());
-    else ways.push(make("p", {}, make("a", { href: "/sign-in?then=/door" }, t("door-with-account"))));
+    if (document.body.dataset.signedIn === "true") {
+      ways.unshift(this.#offices());
+    } else {
+      ways.push(make("p", {}, make("a", { href: "/sign-in?then=/door" }, t("door-with-account"))));
+      if (document.body.dataset.boxOffice === "true") ways.push(make("p", { class: "soft" }, t("door-account-needs-internet")));
+    }
     main.append(make("div", { class: "stack door-setup", "data-testid": "setup" },
       make("div", {}, make("p", { class: "door-brand" }, "Marquee"), make("h1", {}, t("door-title"))),
       this.problem, ...stranded(this.#store), ...ways, languages()));

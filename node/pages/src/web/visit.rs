@@ -120,8 +120,8 @@ pub(crate) struct PageLayout {
     pub(crate) organizer: bool,
     /// Whether the visitor is an operator or a support agent.
     pub(crate) is_platform_staff: bool,
-    /// Whether to link to the till and the scanner.
-    pub(crate) is_clerk: bool,
+    /// Whether to link to the till and the scanner: for a clerk, and for every visitor of a box office node.
+    pub(crate) shows_staff_links: bool,
     /// The path pattern of the page's route. Empty if it has none.
     pub(crate) route_path: &'static str,
     /// Set on an organizer page, and on a member's support pages.
@@ -296,7 +296,8 @@ impl PageContext {
                 .caller
                 .claims()
                 .is_some_and(|signed| signed.roles.may_act_as(Role::Support)),
-            is_clerk: self.caller.claims().is_some_and(|signed| signed.roles.contains(Role::BoxOffice)),
+            shows_staff_links: self.app.is_box_office()
+                || self.caller.claims().is_some_and(|signed| signed.roles.contains(Role::BoxOffice)),
             route_path: self.route.map_or("", |route| route.path),
             navigation: OrganizerNavigation::for_page(self, here).map(Box::new),
             branding,

@@ -279,6 +279,10 @@ async fn overlapping_series_creates_nothing_until_it_shares_the_hall_and_then_on
     assert_eq!(count_series_performances(&show), 6);
     assert!(!body_text(&submit_series(&show, &[times, shared]).await).contains("series-create"));
 
+    let title = show.house.app.replica.catalog_cache().read().event(show.event).unwrap().facts.title.clone();
+    let clashing = submit_series(&show, &[("times", "10:15")]).await;
+    assert!(body_text(&clashing).contains(&format!(" · {title}</li>")), "{}", body_text(&clashing));
+
     let longer = ("until", "2099-03-03");
     let preview = submit_series(&show, &[times, shared, longer]).await;
     assert_eq!(element_text(&preview, "preview-count"), "3 performances will be created");

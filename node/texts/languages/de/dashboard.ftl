@@ -46,7 +46,6 @@ search-subscribers = Noch nicht verlängerte Abos
 search-more-subscribers = Es gibt weitere Abos. Geben Sie mehr vom Namen ein.
 search-open-renewal = Verlängerung öffnen
 staff-box-office-lead = Verkaufen Sie Tickets an der Kasse und scannen Sie sie am Einlass.
-staff-manage-office = Personal und Geräte
 staff-no-box-office = Jede Ihrer Spielstätten erhält eine Kasse und einen Scanner für den Einlass.
 dashboard-own-organization = Meine Organisation
 dashboard-switch = Organisation wechseln

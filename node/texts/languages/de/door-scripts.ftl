@@ -16,6 +16,7 @@ door-clerk-go = Anmelden
 door-sign-in-again = Anders anmelden
 door-failed-lapsed = Die Sitzung Ihres Kontos ist abgelaufen. Nutzen Sie ein Kassenpasswort oder richten Sie dieses Telefon als Gerät ein. Kein Scan geht verloren.
 door-with-account = Mit einem Konto anmelden
+door-account-needs-internet = Die Anmeldung mit einem Konto braucht Internet. Name und Passwort einer Kassenkraft funktionieren auch offline.
 door-venues = Ihre Spielstätten
 door-venues-none = Ihr Konto gehört zum Personal keiner Spielstätte.
 door-revoked = Dieses Gerät wurde gesperrt, seine Listen sind gelöscht. Bitten Sie den Veranstalter um einen neuen Einrichtungscode.

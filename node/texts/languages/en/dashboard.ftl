@@ -46,7 +46,6 @@ search-subscribers = Subscribers who have not renewed
 search-more-subscribers = More subscribers match. Enter more of the name.
 search-open-renewal = Open renewal
 staff-box-office-lead = Sell tickets at the till and scan them at the door.
-staff-manage-office = Staff and devices
 staff-no-box-office = Each of your venues gets a till and a door scanner.
 dashboard-own-organization = My organization
 dashboard-switch = Switch organization

@@ -16,6 +16,7 @@ door-clerk-go = Sign in
 door-sign-in-again = Sign in another way
 door-failed-lapsed = Your session has expired. Sign in with a clerk password, or set up this phone as a scanner. No scans are lost.
 door-with-account = Sign in with an account
+door-account-needs-internet = Signing in with an account needs the internet. A clerk's name and password also work offline.
 door-venues = Your venues
 door-venues-none = Your account is not on the staff of any venue.
 door-revoked = This device was revoked, and its ticket lists were deleted. Ask the organizer for a new setup code.

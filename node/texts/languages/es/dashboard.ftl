@@ -46,7 +46,6 @@ search-subscribers = Abonados que no han renovado
 search-more-subscribers = Hay más abonados. Escriba más letras del nombre.
 search-open-renewal = Abrir la renovación
 staff-box-office-lead = Venda entradas en la caja y escanéelas en el acceso.
-staff-manage-office = Personal y dispositivos
 staff-no-box-office = Cada uno de sus recintos tiene una caja y un lector de entradas.
 dashboard-own-organization = Mi organización
 dashboard-switch = Cambiar de organización

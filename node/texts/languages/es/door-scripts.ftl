@@ -16,6 +16,7 @@ door-clerk-go = Iniciar sesión
 door-sign-in-again = Entrar de otra forma
 door-failed-lapsed = La sesión de su cuenta ha caducado. Use una contraseña de taquilla o configure este teléfono como dispositivo. No se pierde ningún escaneo.
 door-with-account = Iniciar sesión con una cuenta
+door-account-needs-internet = Iniciar sesión con una cuenta requiere internet. El nombre y la contraseña de taquilla también funcionan sin conexión.
 door-venues = Sus recintos
 door-venues-none = Su cuenta no figura en el personal de ningún recinto.
 door-revoked = Este dispositivo fue revocado y sus listas se han borrado. Pida al organizador un nuevo código de configuración.

@@ -58,6 +58,7 @@ struct SeriesPage {
 /// The performances that would be created.
 struct SeriesPreview {
     count: String,
+    hall: String,
     /// The value of the button, or `None` if all performances exist.
     create: Option<String>,
     /// The buyer's prices under each price list that applies.
@@ -71,7 +72,7 @@ struct SeriesPreview {
 /// The performances that do not fit into the hall.
 struct Overlaps {
     count: usize,
-    /// The first start times.
+    /// The first start times, each with the published event that has the hall then.
     dates: Vec<String>,
     /// The remedies, with the event's duration.
     advice: String,
@@ -317,12 +318,22 @@ fn build_overlaps(
 ) -> Overlaps {
     let localizer = &organizer.localizer;
     let overlapping = series.with_status(slots, SlotStatus::HallInUse);
-    let listed = overlapping.iter().take(LISTED_OVERLAPS_MAX);
+    let catalog = organizer.app.replica.catalog_cache().read();
+    let listed = overlapping.iter().take(LISTED_OVERLAPS_MAX).map(|(schedule, _variant)| {
+        let start_ms = schedule.starts_at_ms;
+        let date = localizer.format_time(start_ms, &hall.zone).text;
+        let other =
+            catalog.find_hall_conflict(&hall.hall, None, start_ms, start_ms + event.facts.length_ms());
+        // In a shared hall, the other performance can be another seller's unpublished one.
+        let other_event = other.and_then(|other| catalog.event(catalog.performance(other.id)?.event));
+        match other_event {
+            Some(other_event) => format!("{date} · {}", other_event.facts.title),
+            None => date,
+        }
+    });
     Overlaps {
         count: overlapping.len(),
-        dates: listed
-            .map(|(schedule, _variant)| localizer.format_time(schedule.starts_at_ms, &hall.zone).text)
-            .collect(),
+        dates: listed.collect(),
         advice: localizer.count("org-series-overlap-advice", event.facts.length_ms() / MINUTE_MS),
         edit_href: format!("/organizer/events/{}/edit", event.id),
     }
@@ -362,6 +373,7 @@ fn build_preview(
         } else {
             localizer.count("org-series-count", new.len() as u64)
         },
+        hall: format!("{} · {}", hall.hall.name, hall.venue.facts.name),
         create: (!new.is_empty()).then(|| format!("{}-{}", hash_series_fields(fields), new.len())),
         prices: prices.collect(),
         months,

@@ -186,12 +186,17 @@ fn performance_options(
         let details = app.selling.performance_details(id)?;
         let title = title_with_formats(localizer.texts(), &details);
         let start = localizer.format_time(starts_at_ms, &details.zone);
+        let mut label = format!("{title} · {} · {}", start.text, details.hall.name);
+        let is_cancelled = details.performance.status == PerformanceStatus::Cancelled;
+        if is_cancelled {
+            label = format!("{label} · {}", localizer.t("org-status-cancelled"));
+        }
         Some(PerformanceOption {
             id,
-            label: format!("{title} · {} · {}", start.text, details.hall.name),
+            label,
             starts_at: format_timestamp(starts_at_ms),
             ends_at: details.performance.schedule.known_end_ms().map(format_timestamp),
-            is_cancelled: details.performance.status == PerformanceStatus::Cancelled,
+            is_cancelled,
         })
     });
     Ok(options.collect())
