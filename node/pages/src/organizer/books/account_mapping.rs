@@ -11,6 +11,7 @@ use marquee_services::organizations::account_mapping::{
 };
 use marquee_state::organizations::AccountMapping;
 
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::localizer::Localizer;
@@ -18,7 +19,7 @@ use crate::organizer::settings::invoicing::to_fields;
 use crate::organizer::settings::organization_forms::OrganizationContext;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const DATEV_FIELDS: [&str; 4] = [
     "datev-consultant_number",
@@ -40,10 +41,10 @@ struct AccountMappingPage {
 
 /// Shows the mapping. Each `add=ACCOUNT:RATE` in the query string prepares a row.
 pub(in crate::organizer) async fn show_mapping(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+    let context = OrganizationContext::load(organizer).await?;
     let mut mapping = read_mapping(&context.caller, context.record.id).await?;
     let query = FormValues::from_query(&uri);
     for suggestion in query.get_all("add").iter().take(RATES_MAX) {
@@ -57,10 +58,10 @@ pub(in crate::organizer) async fn show_mapping(
 }
 
 pub(in crate::organizer) async fn submit_mapping(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
     let mapping = read_form(&posted.form, &mut form_state.faulty);
     // Blank rows are dropped, so the others are renumbered to match the pointers of the errors.

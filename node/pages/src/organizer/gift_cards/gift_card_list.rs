@@ -24,7 +24,7 @@ use crate::organizer::forms::form::{
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
 use crate::selling::gift_card_balance::CardView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const PAGE_SIZE: usize = 50;
 const STATUSES: &[&str] = &["", "active", "empty", "expired", "blocked", "pending", "frozen", "canceled"];
@@ -63,17 +63,17 @@ struct CardListPage {
 }
 
 pub(in crate::organizer) async fn show_cards(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    render_list(page_context, &FormValues::from_query(&uri), String::new()).await
+    render_list(organizer, &FormValues::from_query(&uri), String::new()).await
 }
 
 pub(in crate::organizer) async fn search_cards(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    render_list(page_context, &posted.form, posted.form.get("code")).await
+    render_list(organizer, &posted.form, posted.form.get("code")).await
 }
 
 pub(in crate::organizer) async fn export_cards(

@@ -81,36 +81,39 @@ struct PackageForm {
     earlier: Vec<Package>,
 }
 
-pub(crate) async fn show_new(page_context: PageContext, uri: Uri) -> Result<Response, Problem> {
-    PackageForm::load(page_context, None, &uri, &FormValues::from_query(&uri).get("venue")).await?.show()
+pub(in crate::organizer) async fn show_new(
+    organizer: OrganizerContext,
+    uri: Uri,
+) -> Result<Response, Problem> {
+    PackageForm::load(organizer, None, &uri, &FormValues::from_query(&uri).get("venue")).await?.show()
 }
 
-pub(crate) async fn create(
-    page_context: PageContext,
+pub(in crate::organizer) async fn create(
+    organizer: OrganizerContext,
     uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    PackageForm::load(page_context, None, &uri, &posted.form.get("venue")).await?.submit(&posted).await
+    PackageForm::load(organizer, None, &uri, &posted.form.get("venue")).await?.submit(&posted).await
 }
 
-pub(crate) async fn show_stored(
-    page_context: PageContext,
+pub(in crate::organizer) async fn show_stored(
+    organizer: OrganizerContext,
     Id(id): Id<PackageId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    PackageForm::load(page_context, Some(id), &uri, "").await?.show()
+    PackageForm::load(organizer, Some(id), &uri, "").await?.show()
 }
 
-pub(crate) async fn update(
-    page_context: PageContext,
+pub(in crate::organizer) async fn update(
+    organizer: OrganizerContext,
     Id(id): Id<PackageId>,
     uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    PackageForm::load(page_context, Some(id), &uri, "").await?.submit(&posted).await
+    PackageForm::load(organizer, Some(id), &uri, "").await?.submit(&posted).await
 }
 
-pub(crate) async fn delete(
+pub(in crate::organizer) async fn delete(
     page_context: PageContext,
     Id(id): Id<PackageId>,
     posted: PostedForm<EmptyForm>,

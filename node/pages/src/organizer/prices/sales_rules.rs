@@ -23,7 +23,7 @@ use crate::organizer::forms::form::{Field, FieldGroup, FieldOption, FormValues};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::Breadcrumb;
-use crate::web::visit::{PageContext, PostedForm, redirect_to};
+use crate::web::visit::{PostedForm, redirect_to};
 
 /// An authorized request about one performance's terms.
 struct RulesForm {
@@ -53,11 +53,11 @@ pub(in crate::organizer) struct RulesCopy {
 
 /// Shows a performance's rules.
 pub(in crate::organizer) async fn show_rules(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let form = RulesForm::load(page_context, id).await?;
+    let form = RulesForm::load(organizer, id).await?;
     let editor = form.stored_editor(form.stored);
     let mut page = form.page(&editor, &FormState::from_fields(form.to_fields(&editor, form.stored)));
     page.is_saved = FormValues::from_query(&uri).contains("saved");
@@ -70,11 +70,11 @@ pub(in crate::organizer) async fn show_rules(
 /// Saves the rules, or previews them (button `preview`). With `copy`, it continues with a bulk edit of the event's
 /// upcoming performances at the same venue.
 pub(in crate::organizer) async fn submit_rules(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let form = RulesForm::load(page_context, id).await?;
+    let form = RulesForm::load(organizer, id).await?;
     let (organizer, mut state) = (&form.organizer, FormState::from_submission(&posted));
     let parsed = form.parse(&mut state);
     if state.fields.contains("table") {

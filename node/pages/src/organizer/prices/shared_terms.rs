@@ -30,7 +30,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{Field, FieldGroup, FormValues};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
-use crate::web::visit::{PageContext, PostedForm, redirect_to};
+use crate::web::visit::{PostedForm, redirect_to};
 
 /// The hidden field with the digest of a table that was prefilled from the [`CurrentPrices`]. A preview keeps it,
 /// because the confirmation must be parsed like the first submission to yield the same change.
@@ -40,10 +40,10 @@ const INCLUDE_OFFERED_FIELD: &str = "include-offered";
 
 /// Shows the terms that the URL names. A new price list starts as a copy of the list in the parameter `copy`.
 pub(in crate::organizer) async fn show_terms(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let form = Box::new(LayerForm::load(page_context, &uri, None)?);
+    let form = Box::new(LayerForm::load(organizer, &uri, None)?);
     let query = FormValues::from_query(&uri);
     let editor = form.editor(&form.initial);
     let mut page = form.page(&editor, &FormState::from_fields(form.to_fields(&editor, &form.initial)));
@@ -60,12 +60,12 @@ pub(in crate::organizer) async fn show_terms(
 
 /// Saves the terms, or previews them (buttons `preview` and `after`).
 pub(in crate::organizer) async fn submit_terms(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let (key, mut state) = (posted.idempotency_key(), FormState::from_submission(&posted));
-    let form = Box::new(LayerForm::load(page_context, &uri, key)?);
+    let form = Box::new(LayerForm::load(organizer, &uri, key)?);
     let (organizer, context) = (&form.organizer, &form.context);
     let organization = organizer.grant.organization;
     if state.fields.get_non_empty("shown-organization").is_some_and(|id| id != organization.to_string()) {

@@ -148,7 +148,7 @@ pub(in crate::organizer) async fn export_performances(
     Id(id): Id<EventId>,
 ) -> Result<Response, Problem> {
     organizer.load_event(id)?;
-    let app = organizer.app;
+    let app = organizer.page_context.app;
     let dates: Vec<_> = app.replica.catalog_cache().read().performances_of(id).cloned().collect();
     let write = move |dates: Vec<Arc<Performance>>| {
         Ok(csv_table::format_rows(&app.replica.catalog_cache().read(), &dates))

@@ -15,13 +15,14 @@ use marquee_texts::FormattedTime;
 
 use super::credentials::describe_creator;
 use super::organization_forms::{OrganizationContext, read_membership};
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
 };
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const DAY_MS: u64 = 86_400_000;
 /// The lifetimes that the form offers, in days.
@@ -52,20 +53,20 @@ struct KeyRow {
 }
 
 pub(in crate::organizer) async fn show_api_keys(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+    let context = OrganizationContext::load(organizer).await?;
     let revoked = selected_key(&context, &FormValues::from_query(&uri))?;
     context.organizer.render(&build_page(&context, revoked, &FormState::default()).await)
 }
 
 /// Creates or revokes a key.
 pub(in crate::organizer) async fn update_api_keys(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let revoked = selected_key(&context, &posted.form)?;
     let mut form_state = FormState::from_submission(&posted);
     match form_state

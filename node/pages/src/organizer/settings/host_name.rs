@@ -9,11 +9,12 @@ use marquee_services::organizations::host_checks::DnsRecord;
 use marquee_services::organizations::host_claims::{self, HostSetup};
 
 use super::organization_forms::OrganizationContext;
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/host_name.html")]
@@ -42,10 +43,10 @@ struct Step {
 }
 
 pub(in crate::organizer) async fn show_host_name(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+    let context = OrganizationContext::load(organizer).await?;
     let page = build_page(&context, &FormState::default()).await?;
     let check_note = FormValues::from_query(&uri).get_non_empty("checked").map(|checked| {
         let key = if checked == "true" { "host-checked" } else { "host-lookup-failed" };
@@ -55,10 +56,10 @@ pub(in crate::organizer) async fn show_host_name(
 }
 
 pub(in crate::organizer) async fn update_host_name(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let (caller, id, path) = (&context.caller, context.record.id, routes::ORGANIZER_HOST_NAME.path);
     let result = match posted.form.get("do").as_str() {
         "check" => {

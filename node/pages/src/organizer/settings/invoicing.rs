@@ -12,12 +12,13 @@ use marquee_services::organizations::invoicing::{
 use serde_json::Value;
 
 use super::organization_forms::OrganizationContext;
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{Field, FieldErrors, FieldGroup, FieldOption, FormValues, FormView};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/invoicing.html")]
@@ -31,10 +32,10 @@ struct InvoicingPage {
 }
 
 pub(in crate::organizer) async fn show_invoicing(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+    let context = OrganizationContext::load(organizer).await?;
     let settings = read_settings(&context.caller, context.record.id).await?;
     let page = build_page(&context, &FormState::from_fields(to_fields(&settings)), settings.taxes.len());
     let is_saved = FormValues::from_query(&uri).contains("saved");
@@ -42,10 +43,10 @@ pub(in crate::organizer) async fn show_invoicing(
 }
 
 pub(in crate::organizer) async fn save_invoicing(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
     let settings = read_form(&posted.form, &mut form_state.faulty);
     // Blank taxes are dropped, so the others are renumbered to match the pointers of the errors.

@@ -12,7 +12,6 @@ use marquee_state::organizations::{Edit, MemberRole, Membership, Organization, P
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{Field, FieldGroup, FieldOption, FormValues, FormView};
 use crate::organizer::forms::form_state::FormState;
-use crate::web::visit::PageContext;
 
 /// An authorized request about the acting organization.
 pub(in crate::organizer) struct OrganizationContext {
@@ -32,10 +31,10 @@ impl OrganizationContext {
 
     /// Like [`load`](Self::load), for a submission. Rejects a form that was opened for another organization.
     pub(in crate::organizer) async fn load_for(
-        page_context: PageContext,
+        organizer: OrganizerContext,
         form: &FormValues,
     ) -> Result<Self, Problem> {
-        let context = Self::load(page_context).await?;
+        let context = Self::load(organizer).await?;
         if form.get("organization") != context.record.id.to_string() {
             return Err(Problem::new(kinds::ORGANIZATION_CONFLICT)
                 .detail("you have switched to another organization; open the page again"));

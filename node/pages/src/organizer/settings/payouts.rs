@@ -15,6 +15,7 @@ use marquee_state::organizations::Permission;
 
 use super::credentials::describe_creator;
 use super::organization_forms::OrganizationContext;
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::books::accounting_balances::warnings;
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
@@ -22,7 +23,7 @@ use crate::organizer::forms::form::{
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/payouts.html")]
@@ -61,19 +62,19 @@ struct AmountOwed {
 }
 
 /// Shows the account's current state. The gateway returns here after onboarding.
-pub(in crate::organizer) async fn show_payouts(page_context: PageContext) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+pub(in crate::organizer) async fn show_payouts(organizer: OrganizerContext) -> Result<Response, Problem> {
+    let context = OrganizationContext::load(organizer).await?;
     let status = payouts::check_payouts(&context.caller, context.record.id).await?;
     context.organizer.render(&build_page(&context, status, &FormState::default()).await)
 }
 
 /// Starts or resumes onboarding, confirms or replaces the account, or imports its payouts.
 pub(in crate::organizer) async fn start_onboarding(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     StorefrontUrl(storefront_url): StorefrontUrl,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
     let return_url = storefront_url + routes::ORGANIZER_PAYOUTS.path;
     let (caller, key, id) = (&context.caller, posted.idempotency_key(), context.record.id);

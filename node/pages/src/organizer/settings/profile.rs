@@ -15,13 +15,14 @@ use marquee_state::organizations::{
 use marquee_texts::FormattedTime;
 
 use super::organization_forms::OrganizationContext;
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
 };
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const MINUTE_MS: u64 = 60_000;
 
@@ -66,10 +67,10 @@ enum Section {
 }
 
 pub(in crate::organizer) async fn show_settings(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+    let context = OrganizationContext::load(organizer).await?;
     let is_saved = FormValues::from_query(&uri).contains("saved");
     context.organizer.render(&SettingsPage { is_saved, ..build_page(&context, None) })
 }
@@ -77,10 +78,10 @@ pub(in crate::organizer) async fn show_settings(
 /// Saves the profile, or starts, changes or ends a share. Shares have their own route, because a suspended seller may
 /// change them but not its profile.
 pub(in crate::organizer) async fn update_settings(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let (form, form_state) = (&posted.form, FormState::from_submission(&posted));
     let action = form.get("do");
     // Repeating these edits has no further effect, so they need no idempotency key.
@@ -106,10 +107,10 @@ async fn change_share(context: &OrganizationContext, action: &str, form: &FormVa
 }
 
 pub(in crate::organizer) async fn update_policy(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
     let minutes: Option<u64> = posted.form.parse_number("session_max_minutes", &mut form_state.faulty);
     if !form_state.faulty.is_empty() {

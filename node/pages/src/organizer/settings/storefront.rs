@@ -8,11 +8,12 @@ use marquee_services::organizations::storefront_settings::{StorefrontSettings, r
 use marquee_state::organizations::SLUGS_MAX;
 
 use super::organization_forms::OrganizationContext;
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/storefront.html")]
@@ -28,20 +29,20 @@ struct StorefrontPage {
 }
 
 pub(in crate::organizer) async fn show_storefront(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+    let context = OrganizationContext::load(organizer).await?;
     let page = build_page(&context, None).await?;
     let is_saved = FormValues::from_query(&uri).contains("saved");
     context.organizer.render(&StorefrontPage { is_saved, ..page })
 }
 
 pub(in crate::organizer) async fn save_slug(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let mut form_state = FormState::from_submission(&posted);
     // Phones capitalize the first letter.
     let slug = posted.form.get("slug").to_ascii_lowercase();

@@ -15,13 +15,14 @@ use marquee_texts::FormattedTime;
 
 use super::credentials::CredentialSection;
 use super::organization_forms::{OrganizationContext, read_membership};
+use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
 };
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/team.html")]
@@ -64,10 +65,10 @@ struct InvitationRow {
 }
 
 pub(in crate::organizer) async fn show_team(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     uri: Uri,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load(page_context).await?;
+    let context = OrganizationContext::load(organizer).await?;
     let query = FormValues::from_query(&uri);
     let (member, mut form_state) = (selected_member(&context, &query)?, FormState::default());
     if let Some(member) = member {
@@ -83,10 +84,10 @@ pub(in crate::organizer) async fn show_team(
 
 /// Invites someone, revokes an invitation, or changes a member's access.
 pub(in crate::organizer) async fn update_team(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?;
     let mut form_state = FormState::from_submission(&posted);
     match form_state
@@ -101,10 +102,10 @@ pub(in crate::organizer) async fn update_team(
 
 /// Removes a member. Every member may leave, and only owners may remove others.
 pub(in crate::organizer) async fn remove_member(
-    page_context: PageContext,
+    organizer: OrganizerContext,
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
-    let context = OrganizationContext::load_for(page_context, &posted.form).await?;
+    let context = OrganizationContext::load_for(organizer, &posted.form).await?;
     let member = selected_member(&context, &posted.form)?.ok_or_else(|| Problem::not_found("member"))?;
     let removed = set_access(&context, member, None, &posted);
     let mut form_state = FormState::from_submission(&posted);
