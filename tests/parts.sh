@@ -108,8 +108,9 @@ part_benchmarks() {
 part_rustdoc() { check "rustdoc" env RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked; }
 
 part_book() {
-  needs book || return
+  needs book browser || return
   check "manual as a book" book
+  check "search of the book" node --test tests/browser/src/book-search.js
 }
 
 part_fuzz() {
