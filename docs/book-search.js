@@ -27,6 +27,7 @@ const SPELLINGS = [
   [/\bprogramme/g, "program"],
   [/\btheatre/g, "theater"],
   [/\bcatalogue/g, "catalog"],
+  [/\btelephone/g, "phone"],
   [/\bsold\b/g, "sell"],
   [/\bbought\b/g, "buy"],
   [/\bpaid\b/g, "pay"],
