@@ -60,7 +60,7 @@ impl From<Options> for Limits {
 }
 
 /// Returns the definition of the single-row table that stores the limits.
-pub(crate) const fn table_definition(table: &str) -> TableDefinition<'_, (), &'static [u8]> {
+const fn table_definition(table: &str) -> TableDefinition<'_, (), &'static [u8]> {
     TableDefinition::new(table)
 }
 

@@ -1,26 +1,5 @@
 //! The ledger's tables, keys and record types.
 //!
-//! | table | key | record |
-//! |---|---|---|
-//! | `ledger_journal` | log index u64, chunk u32 | command responses; see [`journal`](crate::journal) |
-//! | `ledger_layouts` | hall u128, version u32 | [`Layout`] |
-//! | `ledger_performances` | performance u128 | [`PerformanceRecord`]: terms and status |
-//! | `ledger_inventories` | performance u128 | [`InventoryCounts`]: sequence number and counts |
-//! | `ledger_seats` | performance u128, block u32 | [`SeatBlock`]: statuses and owners of 32 seats |
-//! | `ledger_kills` | kill u128 | [`KillRecord`]: seats taken off sale, with the reason |
-//! | `ledger_holds` | hold u128 | [`Hold`], while it is open |
-//! | `ledger_orders` | order u128 | [`Order`] |
-//! | `ledger_performance_orders` | performance u128, order u128 | none; this is the index of orders by performance |
-//! | `ledger_customers` | performance u128, customer u128 | live ticket count u32, if there is a ticket limit |
-//! | `ledger_turnovers` | performance u128 | [`SalesTotals`](crate::sales_totals::SalesTotals), once counting has started |
-//! | `ledger_outbox` | task number u64 | [`OutboxTask`] |
-//! | `ledger_calls` | order u128 | [`GatewayCall`](crate::gateway_calls::GatewayCall)s: the order's gateway call log |
-//! | `ledger_offices` | scope and kind u128, item u128 | box offices, and all records without a table of their own: see `office/rows.rs` |
-//! | `ledger_standings` | venue u32 | [`MigrationState`]: migration state of a venue, followed by the decision about its move or the cursors of its deletion |
-//! | `ledger_notes` | venue u32, log index u64 | keys of the rows that an entry wrote during a migration |
-//! | `ledger_conflicts` | venue u32, order u128 | [`Conflict`](crate::migration::Conflict) left by a forced takeover |
-//! | `ledger_arriving` | venue u32, task number u64 | [`OutboxTask`] staged by an incoming migration, under the source's number |
-//!
 //! Keys are big-endian, so byte order matches numeric order. Ids are time-ordered, so holds, orders, tasks
 //! and the journal are appended at the end of their tables, and a commit touches few pages. Every record ends
 //! with a checksum.
@@ -41,9 +20,8 @@ use crate::change::{OutboxTask, SeatStatus};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HallId, OrderId, PerformanceId};
-use crate::journal;
+use crate::journal::ChunkKey;
 use crate::layout::{Layout, SeatIndex};
-use crate::limits;
 use crate::migration::{ChangeTracker, MigrationState, TableKind, TrackedOutbox, TrackedTable};
 use crate::order::Order;
 use crate::record;
@@ -55,170 +33,80 @@ pub(crate) type SeatsKey = [u8; 20];
 pub(crate) type PairKey = [u8; 32];
 type Bytes = &'static [u8];
 
-/// The namespaced names of a ledger's tables.
-pub(crate) struct TableNames {
-    pub(crate) journal: String,
-    layouts: String,
-    offers: String,
-    headers: String,
-    seats: String,
-    kills: String,
-    holds: String,
-    orders: String,
-    performance_orders: String,
-    customers: String,
-    turnovers: String,
-    outbox: String,
-    calls: String,
-    offices: String,
-    standings: String,
-    notes: String,
-    arriving: String,
-    conflicts: String,
-    pub(crate) limits: String,
+/// Declares [`TableNames`], with a field for each table's name and a method for its definition. Never change the stored
+/// name or the types of a released table, or the order of the rows, in which the tables are visited.
+macro_rules! table_names {
+    ($($(#[$doc:meta])* $visibility:vis $table:ident: $name:literal, $key:ty => $value:ty;)+) => {
+        /// The namespaced names of a ledger's tables.
+        pub(crate) struct TableNames {
+            $($visibility $table: String,)+
+        }
+
+        impl TableNames {
+            pub(crate) fn new(namespace: &str) -> Self {
+                Self { $($table: [namespace, "/", $name].concat(),)+ }
+            }
+
+            /// Returns the names with `name` applied to each.
+            pub(crate) fn renamed(self, name: impl Fn(&str) -> String) -> Self {
+                Self { $($table: name(&self.$table),)+ }
+            }
+
+            /// Passes every table to `visitor`.
+            pub(crate) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
+                $(visitor.table(self.$table())?;)+
+                Ok(())
+            }
+
+            $(
+                $(#[$doc])*
+                pub(crate) fn $table(&self) -> TableDefinition<'_, $key, $value> {
+                    TableDefinition::new(&self.$table)
+                }
+            )+
+        }
+    };
 }
 
-impl TableNames {
-    pub(crate) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/ledger_{table}");
-        Self {
-            journal: name("journal"),
-            layouts: name("layouts"),
-            offers: name("performances"),
-            headers: name("inventories"),
-            seats: name("seats"),
-            kills: name("kills"),
-            holds: name("holds"),
-            orders: name("orders"),
-            performance_orders: name("performance_orders"),
-            customers: name("customers"),
-            turnovers: name("turnovers"),
-            outbox: name("outbox"),
-            calls: name("calls"),
-            offices: name("offices"),
-            standings: name("standings"),
-            notes: name("notes"),
-            arriving: name("arriving"),
-            conflicts: name("conflicts"),
-            limits: name("limits"),
-        }
-    }
-
-    /// Returns the names with `name` applied to each.
-    pub(crate) fn renamed(self, name: impl Fn(&str) -> String) -> Self {
-        Self {
-            journal: name(&self.journal),
-            layouts: name(&self.layouts),
-            offers: name(&self.offers),
-            headers: name(&self.headers),
-            seats: name(&self.seats),
-            kills: name(&self.kills),
-            holds: name(&self.holds),
-            orders: name(&self.orders),
-            performance_orders: name(&self.performance_orders),
-            customers: name(&self.customers),
-            turnovers: name(&self.turnovers),
-            outbox: name(&self.outbox),
-            calls: name(&self.calls),
-            offices: name(&self.offices),
-            standings: name(&self.standings),
-            notes: name(&self.notes),
-            arriving: name(&self.arriving),
-            conflicts: name(&self.conflicts),
-            limits: name(&self.limits),
-        }
-    }
-
-    /// Passes every table to `visitor`.
-    pub(crate) fn visit<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(journal::table_definition(&self.journal))?;
-        visitor.table(self.layouts())?;
-        visitor.table(self.performances_table())?;
-        visitor.table(self.inventory_counts())?;
-        visitor.table(self.seats())?;
-        visitor.table(self.kills())?;
-        visitor.table(self.holds())?;
-        visitor.table(self.orders())?;
-        visitor.table(self.performance_orders())?;
-        visitor.table(self.customers())?;
-        visitor.table(self.sales_totals())?;
-        visitor.table(self.outbox())?;
-        visitor.table(self.gateway_calls())?;
-        visitor.table(self.offices())?;
-        visitor.table(self.migration_states())?;
-        visitor.table(self.tracked_changes())?;
-        visitor.table(self.staged_tasks())?;
-        visitor.table(self.conflicts())?;
-        visitor.table(limits::table_definition(&self.limits))
-    }
-
-    pub(crate) fn layouts(&self) -> TableDefinition<'_, &'static SeatsKey, Bytes> {
-        TableDefinition::new(&self.layouts)
-    }
-
-    pub(crate) fn performances_table(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
-        TableDefinition::new(&self.offers)
-    }
-
-    pub(crate) fn inventory_counts(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
-        TableDefinition::new(&self.headers)
-    }
-
-    pub(crate) fn seats(&self) -> TableDefinition<'_, &'static SeatsKey, Bytes> {
-        TableDefinition::new(&self.seats)
-    }
-
-    pub(crate) fn kills(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
-        TableDefinition::new(&self.kills)
-    }
-
-    pub(crate) fn holds(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
-        TableDefinition::new(&self.holds)
-    }
-
-    pub(crate) fn orders(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
-        TableDefinition::new(&self.orders)
-    }
-
-    pub(crate) fn performance_orders(&self) -> TableDefinition<'_, &'static PairKey, ()> {
-        TableDefinition::new(&self.performance_orders)
-    }
-
-    pub(crate) fn customers(&self) -> TableDefinition<'_, &'static PairKey, Bytes> {
-        TableDefinition::new(&self.customers)
-    }
-
-    pub(crate) fn sales_totals(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
-        TableDefinition::new(&self.turnovers)
-    }
-
-    pub(crate) fn outbox(&self) -> TableDefinition<'_, u64, Bytes> {
-        TableDefinition::new(&self.outbox)
-    }
-
-    pub(crate) fn gateway_calls(&self) -> TableDefinition<'_, &'static IdKey, Bytes> {
-        TableDefinition::new(&self.calls)
-    }
-
-    pub(crate) fn offices(&self) -> TableDefinition<'_, &'static PairKey, Bytes> {
-        TableDefinition::new(&self.offices)
-    }
-
-    pub(crate) fn migration_states(&self) -> TableDefinition<'_, u32, Bytes> {
-        TableDefinition::new(&self.standings)
-    }
-
-    pub(crate) fn tracked_changes(&self) -> TableDefinition<'_, (u32, u64), Bytes> {
-        TableDefinition::new(&self.notes)
-    }
-
-    pub(crate) fn staged_tasks(&self) -> TableDefinition<'_, (u32, u64), Bytes> {
-        TableDefinition::new(&self.arriving)
-    }
-
-    pub(crate) fn conflicts(&self) -> TableDefinition<'_, (u32, u128), Bytes> {
-        TableDefinition::new(&self.conflicts)
-    }
+table_names! {
+    /// Log index, chunk → command responses; see [`journal`](crate::journal).
+    pub(crate) journal: "ledger_journal", &'static ChunkKey => Bytes;
+    /// Hall, version → [`Layout`].
+    layouts: "ledger_layouts", &'static SeatsKey => Bytes;
+    /// Performance → [`PerformanceRecord`].
+    performances_table: "ledger_performances", &'static IdKey => Bytes;
+    /// Performance → [`InventoryCounts`].
+    inventory_counts: "ledger_inventories", &'static IdKey => Bytes;
+    /// Performance, block → [`SeatBlock`].
+    seats: "ledger_seats", &'static SeatsKey => Bytes;
+    /// Kill → [`KillRecord`].
+    kills: "ledger_kills", &'static IdKey => Bytes;
+    /// Hold → [`Hold`], while it is open.
+    holds: "ledger_holds", &'static IdKey => Bytes;
+    /// Order → [`Order`].
+    orders: "ledger_orders", &'static IdKey => Bytes;
+    /// Performance, order. Indexes orders by performance.
+    performance_orders: "ledger_performance_orders", &'static PairKey => ();
+    /// Performance, customer → the number of live tickets, if there is a ticket limit.
+    customers: "ledger_customers", &'static PairKey => Bytes;
+    /// Performance → [`SalesTotals`](crate::sales_totals::SalesTotals), once counting has started.
+    sales_totals: "ledger_turnovers", &'static IdKey => Bytes;
+    /// Task number → [`OutboxTask`].
+    outbox: "ledger_outbox", u64 => Bytes;
+    /// Order → its log of [`GatewayCall`](crate::gateway_calls::GatewayCall)s.
+    gateway_calls: "ledger_calls", &'static IdKey => Bytes;
+    /// Scope and kind, item → box offices, and all records without a table of their own; see `office/rows.rs`.
+    offices: "ledger_offices", &'static PairKey => Bytes;
+    /// Venue → [`MigrationState`], followed by the decision about its move or the cursors of its deletion.
+    migration_states: "ledger_standings", u32 => Bytes;
+    /// Venue, log index → the keys of the rows that an entry wrote during a migration.
+    tracked_changes: "ledger_notes", (u32, u64) => Bytes;
+    /// Venue, the source's task number → [`OutboxTask`] staged by an incoming migration.
+    staged_tasks: "ledger_arriving", (u32, u64) => Bytes;
+    /// Venue, order → [`Conflict`](crate::migration::Conflict) left by a forced takeover.
+    conflicts: "ledger_conflicts", (u32, u128) => Bytes;
+    /// The [`Limits`](crate::Limits), once they have been set.
+    pub(crate) limits: "ledger_limits", () => Bytes;
 }
 
 /// The tables that an entry may write, opened once per entry. Most of them track changed rows for venues that

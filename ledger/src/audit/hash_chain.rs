@@ -20,7 +20,7 @@ pub(super) fn check(
     names: &TableNames,
     findings: &mut Findings<'_>,
 ) -> Result<(), FatalError> {
-    let table = state.open_table(journal::table_definition(&names.journal))?;
+    let table = state.open_table(names.journal())?;
     let total = table.len()?;
     let mut head = ChainLink { index: 0, now_ms: 0, hash: GENESIS_HASH };
     let mut rows_keyed = 0;

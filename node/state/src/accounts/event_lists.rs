@@ -1,9 +1,5 @@
 //! An account's event lists: its watchlist and its own named lists. Requires feature level 8.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `accounts_lists` | account id, name | [`EventList`] |
-//!
 //! A list is created when its first event is added. Every edit is idempotent.
 
 use marquee_ledger::command::Secret;

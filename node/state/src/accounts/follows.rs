@@ -1,23 +1,17 @@
 //! The events, venues and performers that an account follows, and the events it has reviewed.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `accounts_follows` | account id, [`FollowTarget`] as bytes | the follow, with its start time |
-//! | `accounts_reviews` | account id, event id | none; the account has or had a review of the event |
-//!
-//! These tables are opened only on demand, because most commands concern sessions and orders.
+//! Their tables are opened only on demand, because most commands concern sessions and orders.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
-use marquee_ledger::{AccountId, EventId, FatalError, TableVisitor, VenueId};
+use marquee_ledger::{AccountId, EventId, FatalError, VenueId};
 use marquee_schema::Stored;
 use marquee_search::fold::fold;
-use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadableTable, Table};
 use serde::Deserialize;
 
-use super::event_lists::ListKey;
 #[doc(hidden)]
 pub use crate::compat::accounts::follows::*;
 
@@ -127,53 +121,15 @@ pub struct Follow {
     pub language: String,
 }
 
-type FollowKey = (u128, &'static [u8]);
-
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct FollowTableNames {
-    pub(super) follows: String,
-    pub(super) reviews: String,
-    pub(super) lists: String,
-}
-
-impl FollowTableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| [namespace, "/accounts_", table].concat();
-        Self { follows: name("follows"), reviews: name("reviews"), lists: name("lists") }
-    }
-
-    pub(super) fn follows(&self) -> TableDefinition<'_, FollowKey, &'static [u8]> {
-        TableDefinition::new(&self.follows)
-    }
-
-    pub(super) fn reviews(&self) -> TableDefinition<'_, (u128, u128), ()> {
-        TableDefinition::new(&self.reviews)
-    }
-
-    pub(super) fn lists(&self) -> TableDefinition<'_, ListKey, &'static [u8]> {
-        TableDefinition::new(&self.lists)
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.follows())?;
-        visitor.table(self.reviews())?;
-        visitor.table(self.lists())
-    }
-}
+pub(super) type FollowKey = (u128, &'static [u8]);
 
 /// The follow and review tables, open for writing.
 pub(super) struct FollowTables<'t> {
-    follows: Table<'t, FollowKey, &'static [u8]>,
-    reviews: Table<'t, (u128, u128), ()>,
+    pub(super) follows: Table<'t, FollowKey, &'static [u8]>,
+    pub(super) reviews: Table<'t, (u128, u128), ()>,
 }
 
-impl<'t> FollowTables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &FollowTableNames) -> Result<Self, FatalError> {
-        Ok(Self { follows: state.open_table(names.follows())?, reviews: state.open_table(names.reviews())? })
-    }
-
+impl FollowTables<'_> {
     /// Returns whether the account may follow `what`: it already does, or it has fewer than [`FOLLOWS_MAX`]
     /// follows.
     pub(super) fn can_follow(&self, account: AccountId, what: &FollowTarget) -> Result<bool, FatalError> {
@@ -299,13 +255,14 @@ pub(super) fn read_reviewed_events(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::accounts::tables::{TableNames, Tables};
 
     #[test]
     fn follow_counts_are_exact_or_extrapolated_from_a_sample() {
         let database =
             redb::Builder::new().create_with_backend(redb::backends::InMemoryBackend::new()).unwrap();
         let state = database.begin_write().unwrap();
-        let mut tables = FollowTables::open(&state, &FollowTableNames::new("g1")).unwrap();
+        let mut tables = Tables::open(&state, &TableNames::new("g1")).unwrap().open_follows().unwrap();
         let [oldest, rest, nobody] = [1, 2, 3].map(|id| FollowTarget::Event(EventId(id)));
         for account in 0..100 {
             let what = if account < 30 { oldest.clone() } else { rest.clone() };

@@ -1,135 +1,68 @@
 //! The tables of the accounts part.
-//!
-//! | table | key | value |
-//! |---|---|---|
-//! | `accounts_accounts` | account id | [`Account`] |
-//! | `accounts_credentials` | account id | [`Credential`] |
-//! | `accounts_emails` | case-folded e-mail address, current or previous | account id |
-//! | `accounts_sessions` | account id, session id | [`Session`] |
-//! | `accounts_expiries` | expiry time, account id, session id | none; indexes sessions by expiry |
-//! | `accounts_ended` | time, session id | none; the ended session's tokens are rejected until that time |
-//! | `accounts_orders` | account id, order id | none; indexes an account's orders |
-//! | `accounts_deletions` | account id | deletion time, while orders still identify the person |
-//! | `accounts_meta` | `last_counter` | the last id counter issued |
-//! | `accounts_meta` | `operator_version` | rises with each write to an operator's account, from feature level 16 |
-//!
-//! See [`follows`](super::follows) for the follow and review tables. All table names are prefixed with the
-//! group's namespace. Values are checksummed records.
 
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::rows_read::count_key;
-use marquee_ledger::{AccountId, EventId, FatalError, OrderId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, OrderId};
 use marquee_schema::Level;
-use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable};
 use serde::de::DeserializeOwned;
 
 use super::command::DELETION_BATCH_MAX;
 use super::entity::{Account, Credential, Session};
-use super::event_lists::{EventList, ListTable, read_lists};
-use super::follows::{self, Follow, FollowTables};
+use super::event_lists::{EventList, ListKey, ListTable, read_lists};
+use super::follows::{self, Follow, FollowKey, FollowTables};
 use super::tokens::SessionId;
 use crate::levels;
 use crate::shards::ShardStates;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, TableName, tables};
 
-type RecordBytes = &'static [u8];
 type IdPairKey = (u128, u128);
 
 const LAST_COUNTER_KEY: &str = "last_counter";
 const OPERATOR_VERSION_KEY: &str = "operator_version";
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct TableNames {
-    accounts: String,
-    credentials: String,
-    emails: String,
-    sessions: String,
-    expiries: String,
-    ended: String,
-    orders: String,
-    deletions: String,
-    meta: String,
-    likes: follows::FollowTableNames,
-}
+tables! {
+    TableNames, Tables;
 
-impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| [namespace, "/accounts_", table].concat();
-        Self {
-            accounts: name("accounts"),
-            credentials: name("credentials"),
-            emails: name("emails"),
-            sessions: name("sessions"),
-            expiries: name("expiries"),
-            ended: name("ended"),
-            orders: name("orders"),
-            deletions: name("deletions"),
-            meta: name("meta"),
-            likes: follows::FollowTableNames::new(namespace),
-        }
-    }
-}
-
-impl TableNames {
-    /// Visits all tables.
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.accounts))?;
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.credentials))?;
-        visitor.table::<&'static str, u128>(TableDefinition::new(&self.emails))?;
-        visitor.table::<IdPairKey, RecordBytes>(TableDefinition::new(&self.sessions))?;
-        visitor.table::<(u64, u128, u128), ()>(TableDefinition::new(&self.expiries))?;
-        visitor.table::<(u64, u128), ()>(TableDefinition::new(&self.ended))?;
-        visitor.table::<IdPairKey, ()>(TableDefinition::new(&self.orders))?;
-        visitor.table::<u128, u64>(TableDefinition::new(&self.deletions))?;
-        visitor.table::<&'static str, u64>(TableDefinition::new(&self.meta))?;
-        self.likes.visit_tables(visitor)
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    accounts: Table<'t, u128, RecordBytes>,
-    credentials: Table<'t, u128, RecordBytes>,
-    emails: Table<'t, &'static str, u128>,
-    sessions: Table<'t, IdPairKey, RecordBytes>,
-    expiries: Table<'t, (u64, u128, u128), ()>,
-    ended: Table<'t, (u64, u128), ()>,
-    orders: Table<'t, IdPairKey, ()>,
-    deletions: Table<'t, u128, u64>,
-    meta: Table<'t, &'static str, u64>,
-    state: &'t WriteTransaction,
-    names: follows::FollowTableNames,
+    /// Account id → [`Account`].
+    accounts: "accounts_accounts", u128 => RecordBytes;
+    /// Account id → [`Credential`].
+    credentials: "accounts_credentials", u128 => RecordBytes;
+    /// Case-folded e-mail address, current or previous → account id.
+    emails: "accounts_emails", &'static str => u128;
+    /// Account id, session id → [`Session`].
+    sessions: "accounts_sessions", IdPairKey => RecordBytes;
+    /// Expiry time, account id, session id. Indexes sessions by expiry.
+    expiries: "accounts_expiries", (u64, u128, u128) => ();
+    /// Time, session id. The ended session's tokens are rejected until that time.
+    ended: "accounts_ended", (u64, u128) => ();
+    /// Account id, order id. Indexes an account's orders.
+    orders: "accounts_orders", IdPairKey => ();
+    /// Account id → deletion time, while orders still identify the person.
+    deletions: "accounts_deletions", u128 => u64;
+    /// `last_counter` → the last id counter issued.
+    ///
+    /// `operator_version` → rises with each write to an operator's account, from feature level 16.
+    meta: "accounts_meta", &'static str => u64;
+    /// Account id, [`FollowTarget`](follows::FollowTarget) as bytes → [`Follow`].
+    follows: "accounts_follows", FollowKey => RecordBytes, on demand;
+    /// Account id, event id. The account has or had a review of the event.
+    reviews: "accounts_reviews", (u128, u128) => (), on demand;
+    /// Account id, name → [`EventList`].
+    lists: "accounts_lists", ListKey => RecordBytes, on demand;
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            accounts: state.open_table(TableDefinition::new(&names.accounts))?,
-            credentials: state.open_table(TableDefinition::new(&names.credentials))?,
-            emails: state.open_table(TableDefinition::new(&names.emails))?,
-            sessions: state.open_table(TableDefinition::new(&names.sessions))?,
-            expiries: state.open_table(TableDefinition::new(&names.expiries))?,
-            ended: state.open_table(TableDefinition::new(&names.ended))?,
-            orders: state.open_table(TableDefinition::new(&names.orders))?,
-            deletions: state.open_table(TableDefinition::new(&names.deletions))?,
-            meta: state.open_table(TableDefinition::new(&names.meta))?,
-            state,
-            names: names.likes.clone(),
-        })
-    }
-
     /// Opens the follow and review tables. Only one handle can be open at a time.
     pub(super) fn open_follows(&self) -> Result<FollowTables<'t>, FatalError> {
-        FollowTables::open(self.state, &self.names)
+        Ok(FollowTables { follows: self.follows.open()?, reviews: self.reviews.open()? })
     }
 
     /// Opens the table of event lists. Only one handle can be open at a time.
     pub(super) fn open_lists(&self) -> Result<ListTable<'t>, FatalError> {
-        Ok(ListTable(self.state.open_table(self.names.lists())?))
+        Ok(ListTable(self.lists.open()?))
     }
 
     /// Allocates the next counter value for an id.
@@ -383,7 +316,7 @@ impl<'t> Snapshot<'t> {
     /// Fails on a storage error.
     pub fn operators(&self) -> Result<Vec<AccountId>, FatalError> {
         let mut operators = Vec::new();
-        if let Some(accounts) = self.open_table::<u128, RecordBytes>(&self.names.accounts)? {
+        if let Some(accounts) = self.names.accounts.read(self.state)? {
             for row in accounts.range::<u128>(..)? {
                 let account: Account = decode(row?.1.value())?;
                 operators.extend(account.roles.contains(super::Role::Operator).then_some(account.id));
@@ -402,7 +335,7 @@ impl<'t> Snapshot<'t> {
         cache: &mut OperatorCache,
         level: Level,
     ) -> Result<Vec<AccountId>, FatalError> {
-        let meta = read_table::<&'static str, u64>(self.state, &self.names.meta)?;
+        let meta = self.names.meta.read(self.state)?;
         let Some(meta) = meta.filter(|_meta| level >= levels::BOUNDED_WORK) else { return self.operators() };
         let writes = meta.get(OPERATOR_VERSION_KEY)?.map_or(0, |writes| writes.value());
         let version = Some((writes, ShardStates::read(self.state, &self.namespace)?));
@@ -424,7 +357,7 @@ impl<'t> Snapshot<'t> {
     /// Fails on a storage error.
     pub fn shards(&self, accounts_max: usize) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
-        if let Some(accounts) = self.open_table::<u128, RecordBytes>(&self.names.accounts)? {
+        if let Some(accounts) = self.names.accounts.read(self.state)? {
             for row in accounts.range::<u128>(..)?.rev().take(accounts_max).inspect(count_key) {
                 shards.insert(AccountId(row?.0.value()).partition());
             }
@@ -438,7 +371,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn account_by_email(&self, folded: &str, now_ms: u64) -> Result<Option<Account>, FatalError> {
-        let Some(emails) = self.open_table::<&'static str, u128>(&self.names.emails)? else {
+        let Some(emails) = self.names.emails.read(self.state)? else {
             return Ok(None);
         };
         let Some(id) = emails.get(folded)?.map(|id| AccountId(id.value())) else { return Ok(None) };
@@ -458,7 +391,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn sessions(&self, account: AccountId) -> Result<Vec<Session>, FatalError> {
-        let Some(sessions) = self.open_table::<IdPairKey, RecordBytes>(&self.names.sessions)? else {
+        let Some(sessions) = self.names.sessions.read(self.state)? else {
             return Ok(Vec::new());
         };
         let rows = sessions.range((account.0, 0)..=(account.0, u128::MAX))?;
@@ -476,7 +409,7 @@ impl<'t> Snapshot<'t> {
         before: Option<OrderId>,
         limit: usize,
     ) -> Result<Vec<OrderId>, FatalError> {
-        let Some(orders) = self.open_table::<IdPairKey, ()>(&self.names.orders)? else {
+        let Some(orders) = self.names.orders.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (first, last) = ((account.0, 0), (account.0, u128::MAX));
@@ -493,10 +426,10 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn unfinished_deletions(&self, limit: usize) -> Result<Vec<PendingDeletion>, FatalError> {
-        let Some(deletions) = self.open_table::<u128, u64>(&self.names.deletions)? else {
+        let Some(deletions) = self.names.deletions.read(self.state)? else {
             return Ok(Vec::new());
         };
-        let Some(orders) = self.open_table::<IdPairKey, ()>(&self.names.orders)? else {
+        let Some(orders) = self.names.orders.read(self.state)? else {
             return Ok(Vec::new());
         };
         let shards = ShardStates::read(self.state, &self.namespace)?;
@@ -529,7 +462,7 @@ impl<'t> Snapshot<'t> {
         after: Option<AccountId>,
         limit: usize,
     ) -> Result<Vec<(AccountId, Vec<Follow>)>, FatalError> {
-        let table = self.open_table(&self.names.likes.follows)?;
+        let table = self.names.follows.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| follows::read_followers(&table, after, limit))
     }
 
@@ -542,7 +475,7 @@ impl<'t> Snapshot<'t> {
         targets: &[&follows::FollowTarget],
         rows_max: usize,
     ) -> Result<Vec<u64>, FatalError> {
-        let table = self.open_table(&self.names.likes.follows)?;
+        let table = self.names.follows.read(self.state)?;
         table.map_or_else(
             || Ok(vec![0; targets.len()]),
             |table| follows::count_follows(&table, targets, rows_max),
@@ -554,7 +487,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn follows(&self, account: AccountId) -> Result<Vec<Follow>, FatalError> {
-        let table = self.open_table(&self.names.likes.follows)?;
+        let table = self.names.follows.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| follows::read_follows(&table, account))
     }
 
@@ -563,7 +496,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn lists(&self, account: AccountId) -> Result<Vec<EventList>, FatalError> {
-        let table = self.open_table(&self.names.likes.lists)?;
+        let table = self.names.lists.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| read_lists(&table, account))
     }
 
@@ -572,19 +505,16 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn reviewed_events(&self, account: AccountId, limit: usize) -> Result<Vec<EventId>, FatalError> {
-        let table = self.open_table(&self.names.likes.reviews)?;
+        let table = self.names.reviews.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| follows::read_reviewed_events(&table, account, limit))
     }
 
-    fn read_record<T: DeserializeOwned>(&self, table: &str, id: u128) -> Result<Option<T>, FatalError> {
-        let Some(table) = self.open_table::<u128, RecordBytes>(table)? else { return Ok(None) };
-        table.get(id)?.map(|record| decode(record.value())).transpose()
-    }
-
-    fn open_table<K: redb::Key + 'static, V: redb::Value + 'static>(
+    fn read_record<T: DeserializeOwned>(
         &self,
-        name: &str,
-    ) -> Result<Option<ReadOnlyTable<K, V>>, FatalError> {
-        read_table(self.state, name)
+        table: &TableName<u128, RecordBytes>,
+        id: u128,
+    ) -> Result<Option<T>, FatalError> {
+        let Some(table) = table.read(self.state)? else { return Ok(None) };
+        table.get(id)?.map(|record| decode(record.value())).transpose()
     }
 }

@@ -1,59 +1,43 @@
 //! The tables of the audit log.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `audit_entries` | log, time, entry id | [`AuditEntry`] |
-//! | `audit_ids` | log, entry id | none; detects replays |
-//! | `audit_ages` | time, log, entry id | none; indexes all entries by age, for expiry |
-//!
 //! The tables are created with the first command, so a group below feature level 11 has none.
 
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{FatalError, OrganizationId, TableVisitor};
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
+use marquee_ledger::{FatalError, OrganizationId};
+use redb::{ReadTransaction, ReadableTable, WriteTransaction};
 
 use super::RETENTION_MS;
 use super::entity::{AuditCursor, AuditEntry, AuditFilter, AuditPage};
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
 /// The maximum number of entries that one search reads.
 const SCANNED_MAX: usize = 10_000;
 
-type RecordBytes = &'static [u8];
 type EntryKey = (u128, u64, u128);
 type IdKey = (u128, u128);
 type AgeKey = (u64, u128, u128);
 
-pub(super) struct TableNames {
-    entries: String,
-    ids: String,
-    ages: String,
+tables! {
+    TableNames, Tables;
+
+    /// Log, time, entry id → [`AuditEntry`].
+    entries: "audit_entries", EntryKey => RecordBytes;
+    /// Log, entry id. Detects replays.
+    ids: "audit_ids", IdKey => ();
+    /// Time, log, entry id. Indexes all entries by age, for expiry.
+    ages: "audit_ages", AgeKey => ();
 }
 
 impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        Self {
-            entries: format!("{namespace}/audit_entries"),
-            ids: format!("{namespace}/audit_ids"),
-            ages: format!("{namespace}/audit_ages"),
-        }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<EntryKey, RecordBytes>(TableDefinition::new(&self.entries))?;
-        visitor.table::<IdKey, ()>(TableDefinition::new(&self.ids))?;
-        visitor.table::<AgeKey, ()>(TableDefinition::new(&self.ages))
-    }
-
     /// Returns the shards that have entries, with one lookup per log. Creates no table.
     pub(super) fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
-        if !state.list_tables()?.any(|table| table.name() == self.ids) {
+        if !self.ids.exists(state)? {
             return Ok(shards);
         }
-        let ids = state.open_table(TableDefinition::<IdKey, ()>::new(&self.ids))?;
+        let ids = self.ids.open(state)?;
         let mut before = u128::MAX;
         while let Some(row) = ids.range(..(before, 0_u128))?.next_back() {
             before = row?.0.value().0;
@@ -63,22 +47,7 @@ impl TableNames {
     }
 }
 
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    entries: Table<'t, EntryKey, RecordBytes>,
-    ids: Table<'t, IdKey, ()>,
-    ages: Table<'t, AgeKey, ()>,
-}
-
-impl<'t> Tables<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            entries: state.open_table(TableDefinition::new(&names.entries))?,
-            ids: state.open_table(TableDefinition::new(&names.ids))?,
-            ages: state.open_table(TableDefinition::new(&names.ages))?,
-        })
-    }
-
+impl Tables<'_> {
     /// Adds an entry, unless the log has one with the same id.
     pub(super) fn add(&mut self, log: OrganizationId, entry: &AuditEntry) -> Result<(), FatalError> {
         let is_new = self.ids.insert((log.0, entry.id), ())?.is_none();
@@ -132,7 +101,7 @@ impl<'s> Snapshot<'s> {
         let start: AuditCursor = (filter.from_ms.max(now_ms.saturating_sub(RETENTION_MS)), 0);
         let period_end: AuditCursor = (filter.until_ms.unwrap_or(u64::MAX), 0);
         let end = before.map_or(period_end, |before| before.min(period_end));
-        let table = read_table::<EntryKey, RecordBytes>(self.state, &self.names.entries)?;
+        let table = self.names.entries.read(self.state)?;
         let Some(table) = table.filter(|_table| start < end) else { return Ok(AuditPage::default()) };
         let (mut entries, mut last) = (Vec::new(), end);
         for (scanned, row) in table.range((log.0, start.0, start.1)..(log.0, end.0, end.1))?.rev().enumerate()

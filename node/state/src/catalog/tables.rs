@@ -1,22 +1,7 @@
 //! The catalog's tables.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `catalog_venues` | venue id | [`Venue`](super::Venue) |
-//! | `catalog_halls` | hall id | [`Hall`](super::Hall) |
-//! | `catalog_maps` | hall id, version | [`SeatMap`] |
-//! | `catalog_events` | event id | [`Event`](super::Event) |
-//! | `catalog_performances` | performance id | [`Performance`](super::Performance) |
-//! | `catalog_children` | parent id, child id | none; links venues to halls, and halls and events to performances |
-//! | `catalog_keys` | owner's account id, entity kind, external key | entity id |
-//! | | owner's account id, 100, event id as text | id of a promoted event |
-//! | `catalog_meta` | `last_counter`, `last_venue` | the last number issued |
-//! | | `news_lead` | the offset between the log index and change event stamps |
-//! | `catalog_passages` | venue number | [`MigrationStatus`]: the status of a venue that is moving or has moved. From feature level 19 on, its trailer is the [`RecordId`] at which the venue's deletion resumes. |
-//!
-//! All table names are prefixed with the group's namespace. Values are checksummed records. Ids of all kinds
-//! come from one counter and never collide, so one table of children serves every kind. The row of a venue, event or
-//! performance can have a [`RecordExtension`] as its trailer.
+//! Ids of all kinds come from one counter and never collide, so one table of children serves every kind. The row of a
+//! venue, event or performance can have a [`RecordExtension`] as its trailer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,8 +10,8 @@ use marquee_ledger::record::{
     decode, decode_extension, encode, encode_extension, encode_without_checksum, join_trailer, split_trailer,
 };
 use marquee_ledger::rows_read::count_key;
-use marquee_ledger::{AccountId, EventId, FatalError, HallId, TableVisitor};
-use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use marquee_ledger::{AccountId, EventId, FatalError, HallId};
+use redb::{ReadTransaction, ReadableTable, Table};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -37,9 +22,8 @@ use super::seat_map::SeatMap;
 use super::shared_terms::SharedTerms;
 use super::terms::RecordExtension;
 use crate::machine::{PublicChange, PublicExtensions};
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, TableName, tables};
 
-type RecordBytes = &'static [u8];
 type ExternalKeyIndexKey = (u128, u8, &'static str);
 
 const LAST_COUNTER_KEY: &str = "last_counter";
@@ -63,81 +47,35 @@ pub enum EntityKind {
     Performance = 4,
 }
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct TableNames {
-    venues: String,
-    halls: String,
-    maps: String,
-    events: String,
-    performances: String,
-    children: String,
-    keys: String,
-    meta: String,
-    migrations: String,
-}
+tables! {
+    TableNames, Tables;
 
-impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/catalog_{table}");
-        Self {
-            venues: name("venues"),
-            halls: name("halls"),
-            maps: name("maps"),
-            events: name("events"),
-            performances: name("performances"),
-            children: name("children"),
-            keys: name("keys"),
-            meta: name("meta"),
-            migrations: name("passages"),
-        }
-    }
-}
-
-impl TableNames {
-    /// Visits all tables.
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.venues))?;
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.halls))?;
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.events))?;
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.performances))?;
-        visitor.table::<(u128, u32), RecordBytes>(TableDefinition::new(&self.maps))?;
-        visitor.table::<(u128, u128), ()>(TableDefinition::new(&self.children))?;
-        visitor.table::<ExternalKeyIndexKey, u128>(TableDefinition::new(&self.keys))?;
-        visitor.table::<&'static str, u64>(TableDefinition::new(&self.meta))?;
-        visitor.table::<u32, RecordBytes>(TableDefinition::new(&self.migrations))
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    pub(super) venues: EntityTable<'t>,
-    pub(super) halls: EntityTable<'t>,
-    pub(super) events: EntityTable<'t>,
-    pub(super) performances: EntityTable<'t>,
-    maps: Table<'t, (u128, u32), RecordBytes>,
-    children: Table<'t, (u128, u128), ()>,
-    keys: Table<'t, ExternalKeyIndexKey, u128>,
-    meta: Table<'t, &'static str, u64>,
-    migrations: Table<'t, u32, RecordBytes>,
+    /// Venue id → [`Venue`](super::Venue).
+    pub(super) venues: "catalog_venues", u128 => RecordBytes, as EntityTable;
+    /// Hall id → [`Hall`](super::Hall).
+    pub(super) halls: "catalog_halls", u128 => RecordBytes, as EntityTable;
+    /// Event id → [`Event`](super::Event).
+    pub(super) events: "catalog_events", u128 => RecordBytes, as EntityTable;
+    /// Performance id → [`Performance`](super::Performance).
+    pub(super) performances: "catalog_performances", u128 => RecordBytes, as EntityTable;
+    /// Hall id, version → [`SeatMap`].
+    maps: "catalog_maps", (u128, u32) => RecordBytes;
+    /// Parent id, child id. Links venues to halls, and halls and events to performances.
+    children: "catalog_children", (u128, u128) => ();
+    /// Owner's account id, entity kind, external key → entity id.
+    ///
+    /// Owner's account id, 100, event id as text → id of a promoted event.
+    keys: "catalog_keys", ExternalKeyIndexKey => u128;
+    /// `last_counter`, `last_venue` → the last number issued.
+    ///
+    /// `news_lead` → the offset between the log index and change event stamps.
+    meta: "catalog_meta", &'static str => u64;
+    /// Venue number → [`MigrationStatus`]: the status of a venue that is moving or has moved. From feature level 19 on,
+    /// its trailer is the [`RecordId`] at which the venue's deletion resumes.
+    migrations: "catalog_passages", u32 => RecordBytes;
 }
 
 impl<'t> Tables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            venues: EntityTable(state.open_table(TableDefinition::new(&names.venues))?),
-            halls: EntityTable(state.open_table(TableDefinition::new(&names.halls))?),
-            events: EntityTable(state.open_table(TableDefinition::new(&names.events))?),
-            performances: EntityTable(state.open_table(TableDefinition::new(&names.performances))?),
-            maps: state.open_table(TableDefinition::new(&names.maps))?,
-            children: state.open_table(TableDefinition::new(&names.children))?,
-            keys: state.open_table(TableDefinition::new(&names.keys))?,
-            meta: state.open_table(TableDefinition::new(&names.meta))?,
-            migrations: state.open_table(TableDefinition::new(&names.migrations))?,
-        })
-    }
-
     /// Visits all performances and their extensions in id order. Equal extensions are decoded once, and shared.
     pub(super) fn for_each_performance(
         &self,
@@ -480,7 +418,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn seat_map(&self, hall: HallId, version: u32) -> Result<Option<SeatMap>, FatalError> {
-        let Some(maps) = self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)? else {
+        let Some(maps) = self.names.maps.read(self.state)? else {
             return Ok(None);
         };
         maps.get((hall.0, version))?.map(|record| decode(record.value())).transpose()
@@ -492,10 +430,10 @@ impl<'t> Snapshot<'t> {
     /// Fails on a storage error.
     pub fn manifest(&self, venue: u32) -> Result<Vec<(RecordId, u128)>, FatalError> {
         let tables = (
-            self.open_table::<u128, RecordBytes>(&self.names.venues)?,
-            self.open_table::<u128, RecordBytes>(&self.names.halls)?,
-            self.open_table::<u128, RecordBytes>(&self.names.performances)?,
-            self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)?,
+            self.names.venues.read(self.state)?,
+            self.names.halls.read(self.state)?,
+            self.names.performances.read(self.state)?,
+            self.names.maps.read(self.state)?,
         );
         let (Some(venues), Some(halls), Some(performances), Some(maps)) = tables else {
             return Ok(Vec::new());
@@ -559,13 +497,13 @@ impl<'t> Snapshot<'t> {
             RecordKind::Hall => &self.names.halls,
             RecordKind::Performance => &self.names.performances,
             RecordKind::Map => {
-                let Some(maps) = self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)? else {
+                let Some(maps) = self.names.maps.read(self.state)? else {
                     return Ok(None);
                 };
                 return Ok(maps.get((name.id, name.version))?.map(|record| record.value().to_vec()));
             }
         };
-        let Some(table) = self.open_table::<u128, RecordBytes>(table)? else { return Ok(None) };
+        let Some(table) = table.read(self.state)? else { return Ok(None) };
         Ok(table.get(name.id)?.map(|record| record.value().to_vec()))
     }
 
@@ -574,7 +512,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn change_stamp_offset(&self) -> Result<u64, FatalError> {
-        let Some(meta) = self.open_table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
+        let Some(meta) = self.names.meta.read(self.state)? else { return Ok(0) };
         Ok(meta.get(STAMP_OFFSET_KEY)?.map_or(0, |lead| lead.value()))
     }
 
@@ -583,7 +521,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn last_id_counter(&self) -> Result<u64, FatalError> {
-        let Some(meta) = self.open_table::<&'static str, u64>(&self.names.meta)? else { return Ok(0) };
+        let Some(meta) = self.names.meta.read(self.state)? else { return Ok(0) };
         Ok(meta.get(LAST_COUNTER_KEY)?.map_or(0, |last| last.value()))
     }
 
@@ -625,8 +563,8 @@ impl<'t> Snapshot<'t> {
         changes: &[PublicChange],
         extensions: &mut PublicExtensions,
     ) -> Result<(), FatalError> {
-        let events = self.open_table::<u128, RecordBytes>(&self.names.events)?;
-        let performances = self.open_table::<u128, RecordBytes>(&self.names.performances)?;
+        let events = self.names.events.read(self.state)?;
+        let performances = self.names.performances.read(self.state)?;
         let Some((events, performances)) = events.zip(performances) else { return Ok(()) };
         for change in changes {
             if let PublicChange::Catalog(change) = change {
@@ -641,7 +579,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn venue_id(&self, number: u32) -> Result<Option<marquee_ledger::VenueId>, FatalError> {
-        let Some(venues) = self.open_table::<u128, RecordBytes>(&self.names.venues)? else { return Ok(None) };
+        let Some(venues) = self.names.venues.read(self.state)? else { return Ok(None) };
         for row in venues.range::<u128>(..)?.inspect(count_key) {
             let id = row?.0.value();
             if venue_number_of(id) == number {
@@ -656,7 +594,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn updating_venues(&self) -> Result<Vec<marquee_ledger::VenueId>, FatalError> {
-        let Some(venues) = self.open_table::<u128, RecordBytes>(&self.names.venues)? else {
+        let Some(venues) = self.names.venues.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (away, mut updating) = (self.venues_elsewhere()?, Vec::new());
@@ -676,7 +614,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn venue_numbers(&self) -> Result<BTreeSet<u32>, FatalError> {
-        let Some(venues) = self.open_table::<u128, RecordBytes>(&self.names.venues)? else {
+        let Some(venues) = self.names.venues.read(self.state)? else {
             return Ok(BTreeSet::new());
         };
         let rows = venues.range::<u128>(..)?;
@@ -689,7 +627,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn venues_elsewhere(&self) -> Result<BTreeSet<u32>, FatalError> {
-        let Some(table) = self.open_table::<u32, RecordBytes>(&self.names.migrations)? else {
+        let Some(table) = self.names.migrations.read(self.state)? else {
             return Ok(BTreeSet::new());
         };
         let migrations = read_migrations(&table)?.into_iter();
@@ -704,7 +642,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn seat_maps(&self) -> Result<Vec<(HallId, u32)>, FatalError> {
-        let Some(maps) = self.open_table::<(u128, u32), RecordBytes>(&self.names.maps)? else {
+        let Some(maps) = self.names.maps.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (away, mut all) = (self.venues_elsewhere()?, Vec::new());
@@ -719,19 +657,12 @@ impl<'t> Snapshot<'t> {
 
     fn for_each_entity<T: DeserializeOwned>(
         &self,
-        name: &str,
+        name: &TableName<u128, RecordBytes>,
         take: impl FnMut(T),
     ) -> Result<(), FatalError> {
-        let Some(table) = self.open_table::<u128, RecordBytes>(name)? else { return Ok(()) };
+        let Some(table) = name.read(self.state)? else { return Ok(()) };
         read_entities(&table)?.into_iter().for_each(take);
         Ok(())
-    }
-
-    fn open_table<K: redb::Key + 'static, V: redb::Value + 'static>(
-        &self,
-        name: &str,
-    ) -> Result<Option<ReadOnlyTable<K, V>>, FatalError> {
-        read_table(self.state, name)
     }
 }
 

@@ -92,12 +92,7 @@ impl Part for Directory {
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        for table in self.names.numbered_tables() {
-            visitor.table(table)?;
-        }
-        visitor.table(self.names.tokens())?;
-        visitor.table(self.names.meta())?;
-        visitor.table(self.names.records())
+        self.names.visit_tables(visitor)
     }
 
     fn apply(

@@ -1,156 +1,58 @@
 //! The directory's tables.
-//!
-//! | table | key | value |
-//! |---|---|---|
-//! | `directory_nodes` | node id | [`NodeRecord`] |
-//! | `directory_groups` | group id | [`GroupRecord`] |
-//! | `directory_placements` | venue number | [`Placement`] |
-//! | `directory_offices` | node id | [`ConfinedOffice`](super::ConfinedOffice) |
-//! | `directory_edges` | credential id | [`EdgeCredentialRecord`](super::EdgeCredentialRecord) |
-//! | `directory_rules` | 0 | [`PlacementRules`](super::PlacementRules) |
-//! | `directory_retired` | group id | the same id |
-//! | `directory_keys` | kind and number | [`SigningKeyRecord`](super::SigningKeyRecord) |
-//! | `directory_tokens` | hash of the secret | [`JoinTokenRecord`] |
-//! | `directory_meta` | `last_node`, `last_venue` | the last number issued |
-//! | `directory_shards` | 0 | [`ShardMap`] |
-//! | `directory_records` | name | [`NamedRecord`]; from feature level 14 on |
-//!
-//! All table names are prefixed with the group's namespace. Values are checksummed records.
 
 use std::sync::Arc;
 
 use marquee_ledger::FatalError;
 use marquee_ledger::record::{decode, encode};
 use marquee_replication::{GroupId, NodeId};
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableError, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable, Table};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::command::Change;
 use super::entity::{GroupRecord, JoinTokenRecord, NodeRecord, Placement, ShardMap, TokenHash};
 use super::extended::NamedRecord;
-use crate::tables::read_table;
-
-type RecordBytes = &'static [u8];
+use crate::tables::{RecordBytes, TableName, tables};
 
 const LAST_NODE_KEY: &str = "last_node";
 const LAST_VENUE_KEY: &str = "last_venue";
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct TableNames {
-    nodes: String,
-    groups: String,
-    placements: String,
-    tokens: String,
-    meta: String,
-    shards: String,
-    offices: String,
-    edges: String,
-    rules: String,
-    retired: String,
-    keys: String,
-    records: String,
+tables! {
+    TableNames, Tables;
+
+    /// Node id → [`NodeRecord`].
+    pub(super) nodes: "directory_nodes", u64 => RecordBytes, as RecordTable;
+    /// Group id → [`GroupRecord`].
+    pub(super) groups: "directory_groups", u64 => RecordBytes, as RecordTable;
+    /// Venue number → [`Placement`].
+    pub(super) placements: "directory_placements", u64 => RecordBytes, as RecordTable;
+    /// 0 → [`ShardMap`].
+    shards: "directory_shards", u64 => RecordBytes, as RecordTable;
+    /// Node id → [`ConfinedOffice`](super::ConfinedOffice).
+    pub(super) offices: "directory_offices", u64 => RecordBytes, as RecordTable;
+    /// Credential id → [`EdgeCredentialRecord`](super::EdgeCredentialRecord).
+    pub(super) edges: "directory_edges", u64 => RecordBytes, as RecordTable;
+    /// 0 → [`PlacementRules`](super::PlacementRules).
+    pub(super) rules: "directory_rules", u64 => RecordBytes, as RecordTable;
+    /// Group id → the same id.
+    pub(super) retired: "directory_retired", u64 => RecordBytes, as RecordTable;
+    /// Kind and number → [`SigningKeyRecord`](super::SigningKeyRecord).
+    pub(super) keys: "directory_keys", u64 => RecordBytes, as RecordTable;
+    /// Hash of the secret → [`JoinTokenRecord`].
+    tokens: "directory_tokens", &'static [u8; 32] => RecordBytes;
+    /// `last_node`, `last_venue` → the last number issued.
+    meta: "directory_meta", &'static str => u64;
+    /// Name → [`NamedRecord`]. Only extended commands open it, because nodes below feature level 14 do not know it.
+    records: "directory_records", &'static str => RecordBytes, on demand;
 }
 
-impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/directory_{table}");
-        Self {
-            nodes: name("nodes"),
-            groups: name("groups"),
-            placements: name("placements"),
-            tokens: name("tokens"),
-            meta: name("meta"),
-            shards: name("shards"),
-            offices: name("offices"),
-            edges: name("edges"),
-            rules: name("rules"),
-            retired: name("retired"),
-            keys: name("keys"),
-            records: name("records"),
-        }
-    }
-
-    fn numbered_table(name: &str) -> TableDefinition<'_, u64, RecordBytes> {
-        TableDefinition::new(name)
-    }
-
-    /// Returns all tables that are keyed by number.
-    pub(super) fn numbered_tables(&self) -> [TableDefinition<'_, u64, RecordBytes>; 9] {
-        [
-            &self.nodes,
-            &self.groups,
-            &self.placements,
-            &self.shards,
-            &self.offices,
-            &self.edges,
-            &self.rules,
-            &self.retired,
-            &self.keys,
-        ]
-        .map(|name| Self::numbered_table(name))
-    }
-
-    pub(super) fn tokens(&self) -> TableDefinition<'_, &'static [u8; 32], RecordBytes> {
-        TableDefinition::new(&self.tokens)
-    }
-
-    pub(super) fn records(&self) -> TableDefinition<'_, &'static str, RecordBytes> {
-        TableDefinition::new(&self.records)
-    }
-
-    pub(super) fn meta(&self) -> TableDefinition<'_, &'static str, u64> {
-        TableDefinition::new(&self.meta)
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    pub(super) nodes: RecordTable<'t>,
-    pub(super) groups: RecordTable<'t>,
-    pub(super) placements: RecordTable<'t>,
-    pub(super) offices: RecordTable<'t>,
-    pub(super) edges: RecordTable<'t>,
-    pub(super) rules: RecordTable<'t>,
-    pub(super) retired: RecordTable<'t>,
-    pub(super) keys: RecordTable<'t>,
-    shards: RecordTable<'t>,
-    tokens: Table<'t, &'static [u8; 32], RecordBytes>,
-    meta: Table<'t, &'static str, u64>,
-    /// For the tables that only extended commands open, because older nodes do not know them.
-    state: &'t WriteTransaction,
-    names: &'t TableNames,
-}
-
-impl<'t> Tables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &'t TableNames) -> Result<Self, FatalError> {
-        let numbered =
-            |name| Ok::<_, FatalError>(RecordTable(state.open_table(TableNames::numbered_table(name))?));
-        Ok(Self {
-            nodes: numbered(&names.nodes)?,
-            groups: numbered(&names.groups)?,
-            placements: numbered(&names.placements)?,
-            offices: numbered(&names.offices)?,
-            edges: numbered(&names.edges)?,
-            rules: numbered(&names.rules)?,
-            retired: numbered(&names.retired)?,
-            keys: numbered(&names.keys)?,
-            shards: numbered(&names.shards)?,
-            tokens: state.open_table(names.tokens())?,
-            meta: state.open_table(names.meta())?,
-            state,
-            names,
-        })
-    }
-
+impl Tables<'_> {
     pub(super) fn named_record(&self, name: &str) -> Result<NamedRecord, FatalError> {
-        read_named_record(&self.state.open_table(self.names.records())?, name)
+        read_named_record(&self.records.open()?, name)
     }
 
     pub(super) fn put_named_record(&mut self, name: &str, record: &NamedRecord) -> Result<(), FatalError> {
-        self.state.open_table(self.names.records())?.insert(name, encode(record).as_slice())?;
+        self.records.open()?.insert(name, encode(record).as_slice())?;
         Ok(())
     }
 
@@ -295,7 +197,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn named_record(&self, name: &str) -> Result<NamedRecord, FatalError> {
-        let table = read_table::<&'static str, RecordBytes>(self.state, &self.names.records)?;
+        let table = self.names.records.read(self.state)?;
         table.map_or_else(|| Ok(NamedRecord::default()), |table| read_named_record(&table, name))
     }
 
@@ -319,14 +221,11 @@ impl<'t> Snapshot<'t> {
 
     fn for_each_record<T: DeserializeOwned>(
         &self,
-        table: &str,
+        table: &TableName<u64, RecordBytes>,
         take: impl FnMut(T),
     ) -> Result<(), FatalError> {
-        match self.state.open_table(TableNames::numbered_table(table)) {
-            Ok(table) => read_records(&table)?.into_iter().for_each(take),
-            Err(TableError::TableDoesNotExist(_)) => {}
-            Err(error) => return Err(error.into()),
-        }
+        let Some(table) = table.read(self.state)? else { return Ok(()) };
+        read_records(&table)?.into_iter().for_each(take);
         Ok(())
     }
 
@@ -347,11 +246,12 @@ impl<'t> Snapshot<'t> {
     }
 
     // Treat a missing table as empty: the group has never been opened.
-    fn read_record<T: DeserializeOwned>(&self, table: &str, id: u64) -> Result<Option<T>, FatalError> {
-        match self.state.open_table(TableNames::numbered_table(table)) {
-            Ok(table) => table.get(id)?.map(|record| decode(record.value())).transpose(),
-            Err(TableError::TableDoesNotExist(_)) => Ok(None),
-            Err(error) => Err(error.into()),
-        }
+    fn read_record<T: DeserializeOwned>(
+        &self,
+        table: &TableName<u64, RecordBytes>,
+        id: u64,
+    ) -> Result<Option<T>, FatalError> {
+        let Some(table) = table.read(self.state)? else { return Ok(None) };
+        table.get(id)?.map(|record| decode(record.value())).transpose()
     }
 }

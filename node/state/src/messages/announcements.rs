@@ -1,24 +1,19 @@
 //! Announcements from organizers to all ticket holders.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_announcements` | account id, time, announcement id | [`Announcement`] |
-//! | `messages_announcing` | account id, time, announcement id | none; indexes those not yet fanned out |
-//!
 //! An announcement is stored in its author's shard, and fanned out from there to the shards of all ticket
 //! holders. The fan-out can be restarted at any time, because message ids are derived from the announcement.
 //! Each account's latest [`RETAINED_PER_ACCOUNT_MAX`] announcements are kept.
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, EventId, FatalError, PerformanceId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, PerformanceId};
 use marquee_schema::Stored;
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use crate::accounts::EmailAddress;
 #[doc(hidden)]
 pub use crate::compat::messages::announcements::*;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
 /// The maximum length of the text, in characters.
 pub const TEXT_CHARS_MAX: usize = 1_000;
@@ -65,50 +60,16 @@ pub struct Announcement {
 /// The table key: account id, creation time, announcement id.
 type AnnouncementKey = (u128, u64, u128);
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct AnnouncementTableNames {
-    all: String,
-    under_way: String,
+tables! {
+    AnnouncementTableNames, AnnouncementTables;
+
+    /// Account id, time, announcement id → [`Announcement`].
+    all: "messages_announcements", AnnouncementKey => RecordBytes;
+    /// Account id, time, announcement id. Indexes those not yet fanned out.
+    under_way: "messages_announcing", AnnouncementKey => ();
 }
 
-impl AnnouncementTableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/messages_{table}");
-        Self { all: name("announcements"), under_way: name("announcing") }
-    }
-
-    fn announcements_table(&self) -> TableDefinition<'_, AnnouncementKey, &'static [u8]> {
-        TableDefinition::new(&self.all)
-    }
-
-    fn pending_table(&self) -> TableDefinition<'_, AnnouncementKey, ()> {
-        TableDefinition::new(&self.under_way)
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.announcements_table())?;
-        visitor.table(self.pending_table())
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct AnnouncementTables<'t> {
-    all: Table<'t, AnnouncementKey, &'static [u8]>,
-    under_way: Table<'t, AnnouncementKey, ()>,
-}
-
-impl<'t> AnnouncementTables<'t> {
-    pub(super) fn open(
-        state: &'t WriteTransaction,
-        names: &AnnouncementTableNames,
-    ) -> Result<Self, FatalError> {
-        Ok(Self {
-            all: state.open_table(names.announcements_table())?,
-            under_way: state.open_table(names.pending_table())?,
-        })
-    }
-
+impl AnnouncementTables<'_> {
     /// Stores an announcement unless it already exists. Returns `false` if the author has reached a daily
     /// limit.
     pub(super) fn add(
@@ -173,7 +134,7 @@ impl<'t> AnnouncementTables<'t> {
 
 /// Returns an account's announcements, oldest first.
 fn read_by_author(
-    table: &impl ReadableTable<AnnouncementKey, &'static [u8]>,
+    table: &impl ReadableTable<AnnouncementKey, RecordBytes>,
     by: AccountId,
 ) -> Result<Vec<Announcement>, FatalError> {
     table.range((by.0, 0, 0)..=(by.0, u64::MAX, u128::MAX))?.map(|row| decode(row?.1.value())).collect()
@@ -185,7 +146,7 @@ pub(super) fn list_newest_first(
     names: &AnnouncementTableNames,
     by: AccountId,
 ) -> Result<Vec<Announcement>, FatalError> {
-    let Some(table) = read_table::<AnnouncementKey, &'static [u8]>(state, &names.all)? else {
+    let Some(table) = names.all.read(state)? else {
         return Ok(Vec::new());
     };
     let mut written = read_by_author(&table, by)?;
@@ -199,10 +160,10 @@ pub(super) fn list_pending(
     names: &AnnouncementTableNames,
     limit: usize,
 ) -> Result<Vec<Announcement>, FatalError> {
-    let Some(under_way) = read_table::<AnnouncementKey, ()>(state, &names.under_way)? else {
+    let Some(under_way) = names.under_way.read(state)? else {
         return Ok(Vec::new());
     };
-    let Some(all) = read_table::<AnnouncementKey, &'static [u8]>(state, &names.all)? else {
+    let Some(all) = names.all.read(state)? else {
         return Ok(Vec::new());
     };
     let mut found = Vec::new();

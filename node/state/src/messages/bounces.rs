@@ -4,7 +4,7 @@
 //! sent. Requested e-mails, cancellations and time changes are always sent. If one of those does not bounce,
 //! the suppression ends.
 
-use marquee_ledger::FatalError;
+use marquee_ledger::{FatalError, Level};
 
 use super::command::DeliveryFeedback;
 use super::entity::{MessageId, MessageStatus};
@@ -26,6 +26,7 @@ pub(super) fn record_feedback(
     (shard, id): (u32, MessageId),
     news: &DeliveryFeedback,
     now_ms: u64,
+    level: Level,
 ) -> Result<(), FatalError> {
     let Some(before) = tables.message(shard, id)? else { return Ok(()) };
     match news {
@@ -37,7 +38,7 @@ pub(super) fn record_feedback(
                     because: truncate_reason(because),
                     is_lasting: *is_lasting,
                 };
-                tables.put(&before.with_status(state, before.failures()), Some(&before))?;
+                tables.put(&before.with_status(state, before.failures()), Some(&before), level)?;
             }
         }
         DeliveryFeedback::Complaint => {
@@ -48,7 +49,7 @@ pub(super) fn record_feedback(
             for before in tables.messages_to(before.recipient())? {
                 if let MessageStatus::Bounced { at_ms, because, is_lasting: true } = before.status().clone() {
                     let state = MessageStatus::Bounced { at_ms, because, is_lasting: false };
-                    tables.put(&before.with_status(state, before.failures()), Some(&before))?;
+                    tables.put(&before.with_status(state, before.failures()), Some(&before), level)?;
                 }
             }
         }

@@ -1,24 +1,19 @@
 //! In-app notifications.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_notifications` | account id, time, message id | [`NotificationContent`] |
-//! | `messages_read` | account id | the time up to which the account has read them |
-//!
 //! Notifications are stored in the account's shard. That can differ from the shard of the corresponding
 //! e-mail, because people change their e-mail address or book with a different one. Each account's latest
 //! [`RETAINED_PER_ACCOUNT_MAX`] notifications are kept.
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, PerformanceId, TableVisitor};
+use marquee_ledger::{AccountId, FatalError, PerformanceId};
 use marquee_schema::Stored;
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use super::entity::{MessageDraft, MessageId, MessageSubject};
 #[doc(hidden)]
 pub use crate::compat::messages::notifications::*;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
 /// The number of notifications kept per account.
 pub const RETAINED_PER_ACCOUNT_MAX: usize = 200;
@@ -75,50 +70,16 @@ impl NewNotification {
 /// The table key: account id, creation time, message id.
 type NotificationKey = (u128, u64, u128);
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct NotificationTableNames {
-    notifications: String,
-    read: String,
+tables! {
+    NotificationTableNames, NotificationTables;
+
+    /// Account id, time, message id → [`NotificationContent`].
+    notifications: "messages_notifications", NotificationKey => RecordBytes;
+    /// Account id → the time up to which the account has read them.
+    read: "messages_read", u128 => u64;
 }
 
-impl NotificationTableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/messages_{table}");
-        Self { notifications: name("notifications"), read: name("read") }
-    }
-
-    fn notifications(&self) -> TableDefinition<'_, NotificationKey, &'static [u8]> {
-        TableDefinition::new(&self.notifications)
-    }
-
-    fn read_markers(&self) -> TableDefinition<'_, u128, u64> {
-        TableDefinition::new(&self.read)
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.notifications())?;
-        visitor.table(self.read_markers())
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct NotificationTables<'t> {
-    notifications: Table<'t, NotificationKey, &'static [u8]>,
-    read: Table<'t, u128, u64>,
-}
-
-impl<'t> NotificationTables<'t> {
-    pub(super) fn open(
-        state: &'t WriteTransaction,
-        names: &NotificationTableNames,
-    ) -> Result<Self, FatalError> {
-        Ok(Self {
-            notifications: state.open_table(names.notifications())?,
-            read: state.open_table(names.read_markers())?,
-        })
-    }
-
+impl NotificationTables<'_> {
     /// Adds a notification, and deletes the oldest ones beyond the limit. Returns `false` if it already
     /// exists.
     pub(super) fn add(
@@ -169,7 +130,7 @@ pub(super) fn list_notifications(
     before: Option<(u64, u128)>,
     limit: usize,
 ) -> Result<Vec<Notification>, FatalError> {
-    let Some(table) = read_table::<NotificationKey, &'static [u8]>(state, &names.notifications)? else {
+    let Some(table) = names.notifications.read(state)? else {
         return Ok(Vec::new());
     };
     let read_ms = read_marker_ms(state, names, account)?;
@@ -190,7 +151,7 @@ pub(super) fn count_unread(
     names: &NotificationTableNames,
     account: AccountId,
 ) -> Result<usize, FatalError> {
-    let Some(table) = read_table::<NotificationKey, &'static [u8]>(state, &names.notifications)? else {
+    let Some(table) = names.notifications.read(state)? else {
         return Ok(0);
     };
     let next_ms = read_marker_ms(state, names, account)?.saturating_add(1);
@@ -203,6 +164,6 @@ fn read_marker_ms(
     names: &NotificationTableNames,
     account: AccountId,
 ) -> Result<u64, FatalError> {
-    let Some(table) = read_table::<u128, u64>(state, &names.read)? else { return Ok(0) };
+    let Some(table) = names.read.read(state)? else { return Ok(0) };
     Ok(table.get(account.0)?.map_or(0, |read| read.value()))
 }

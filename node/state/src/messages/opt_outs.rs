@@ -1,9 +1,5 @@
 //! E-mail opt-outs by topic.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_choices` | shard, e-mail address hash, account id or 0 | [`OptOuts`] |
-//!
 //! Opt-outs belong either to an account or to an e-mail address. The address's opt-outs apply to guests, and
 //! to accounts that have none of their own. An unsubscribe link in an e-mail affects all recipients at that
 //! address, because following the link proves access to the mailbox. An account may not have verified its
@@ -11,14 +7,14 @@
 
 use std::collections::BTreeSet;
 
-use marquee_ledger::{AccountId, FatalError, TableVisitor};
+use marquee_ledger::{AccountId, FatalError};
 use marquee_schema::{Level, Stored};
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable, WriteTransaction};
 use serde::Deserialize;
 
 use super::entity::MessageId;
 use crate::accounts::{EmailAddress, shard_of};
-use crate::tables::read_table;
+use crate::tables::tables;
 
 /// A topic that recipients can opt out of. All other messages concern the recipient's own purchase or were
 /// requested.
@@ -133,30 +129,21 @@ type OptOutKey = (u32, u64, u128);
 /// The placeholder account id for the e-mail address's own opt-outs.
 const NO_ACCOUNT: u128 = 0;
 
-/// The table name for one group.
-#[derive(Debug, Clone)]
-pub(super) struct OptOutTableName(String);
+tables! {
+    OptOutTableName, OptOutTable;
+
+    /// Shard, e-mail address hash, account id or 0 → [`OptOuts`].
+    choices: "messages_choices", OptOutKey => u8;
+}
 
 impl OptOutTableName {
-    pub(super) fn new(namespace: &str) -> Self {
-        Self(format!("{namespace}/messages_choices"))
-    }
-
-    fn definition(&self) -> TableDefinition<'_, OptOutKey, u8> {
-        TableDefinition::new(&self.0)
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.definition())
-    }
-
     /// Returns the shards that contain any opt-out record.
     pub(super) fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = BTreeSet::new();
-        if !state.list_tables()?.any(|table| table.name() == self.0) {
+        if !self.choices.exists(state)? {
             return Ok(shards);
         }
-        let table = state.open_table(self.definition())?;
+        let table = self.choices.open(state)?;
         let mut next = Some(0);
         while let Some(from) = next {
             let found = table.range((from, 0, 0)..)?.next().transpose()?.map(|row| row.0.value().0);
@@ -167,17 +154,10 @@ impl OptOutTableName {
     }
 }
 
-/// The table, open for writing.
-pub(super) struct OptOutTable<'t>(Table<'t, OptOutKey, u8>);
-
-impl<'t> OptOutTable<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &OptOutTableName) -> Result<Self, FatalError> {
-        Ok(Self(state.open_table(names.definition())?))
-    }
-
+impl OptOutTable<'_> {
     /// Returns the opt-outs that apply to an account or guest at an e-mail address.
     pub(super) fn opt_outs(&self, at: MailboxId, account: Option<AccountId>) -> Result<OptOuts, FatalError> {
-        lookup_opt_outs(&self.0, at, account)
+        lookup_opt_outs(&self.choices, at, account)
     }
 
     /// Replaces the opt-outs of an account or of a whole mailbox. An account gets no row of its own if its
@@ -194,17 +174,17 @@ impl<'t> OptOutTable<'t> {
             }
             OptOutScope::Account(account) => account.0,
             OptOutScope::Reader => {
-                self.0.retain_in(mailbox_key_range(at), |_key, _unwanted| false)?;
+                self.choices.retain_in(mailbox_key_range(at), |_key, _unwanted| false)?;
                 NO_ACCOUNT
             }
         };
-        self.0.insert((at.shard, at.hash, whose), unwanted.0)?;
+        self.choices.insert((at.shard, at.hash, whose), unwanted.0)?;
         Ok(())
     }
 
     /// Opts all recipients at an e-mail address out of a topic.
     pub(super) fn unsubscribe_mailbox(&mut self, at: MailboxId, topic: Topic) -> Result<(), FatalError> {
-        let rows = self.0.range(mailbox_key_range(at))?;
+        let rows = self.choices.range(mailbox_key_range(at))?;
         let mut known: Vec<(OptOutKey, u8)> = rows
             .map(|row| row.map(|(key, unwanted)| (key.value(), unwanted.value())))
             .collect::<Result<_, _>>()?;
@@ -212,13 +192,13 @@ impl<'t> OptOutTable<'t> {
             known.push(((at.shard, at.hash, NO_ACCOUNT), 0));
         }
         for (key, unwanted) in known {
-            self.0.insert(key, OptOuts(unwanted).with(topic, true).0)?;
+            self.choices.insert(key, OptOuts(unwanted).with(topic, true).0)?;
         }
         Ok(())
     }
 
     pub(super) fn remove_account(&mut self, at: MailboxId, account: AccountId) -> Result<(), FatalError> {
-        self.0.remove((at.shard, at.hash, account.0))?;
+        self.choices.remove((at.shard, at.hash, account.0))?;
         Ok(())
     }
 }
@@ -234,7 +214,7 @@ pub(super) fn read_opt_outs(
     at: MailboxId,
     account: Option<AccountId>,
 ) -> Result<OptOuts, FatalError> {
-    let table = read_table::<OptOutKey, u8>(state, &names.0)?;
+    let table = names.choices.read(state)?;
     table.map_or_else(|| Ok(OptOuts::default()), |table| lookup_opt_outs(&table, at, account))
 }
 

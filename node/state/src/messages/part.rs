@@ -56,8 +56,8 @@ impl Messages {
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
         let mut shards = self.names.choices.shards(state)?;
         shards.extend(self.names.wishes.shards(state)?);
-        if self.names.tables_exist(state)? {
-            shards.extend(Tables::open(state, &self.names, Level::FIRST)?.shards()?);
+        if self.names.email.messages.exists(state)? {
+            shards.extend(Tables::open(state, &self.names.email)?.shards()?);
         }
         Ok(shards)
     }
@@ -69,13 +69,13 @@ impl Messages {
         changes: &mut Vec<Change>,
     ) -> Result<ExtendedResult, FatalError> {
         let ExtendedCommand::Queue(draft) = command;
-        let mut tables = Tables::open(entry.state, &self.names, entry.level)?;
+        let mut tables = Tables::open(entry.state, &self.names.email)?;
         let is_new = tables.message(shard_of(&draft.to), draft.id)?.is_none();
         if is_new {
             let written_ms = entry.at.now_ms;
             let state = MessageStatus::Waiting { next_ms: written_ms, because: String::new() };
             let message = ExtendedMessage { draft: (**draft).clone(), written_ms, failures: 0, state };
-            tables.put(&StoredMessage::Extended(message), None)?;
+            tables.put(&StoredMessage::Extended(message), None, entry.level)?;
             changes.push(Change::Waiting);
         }
         Ok(Ok(ExtendedOutcome::Base(Outcome::Written { count: is_new.into() })))
@@ -103,7 +103,7 @@ impl Part for Messages {
         command: &Command,
         changes: &mut Vec<Change>,
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
-        let mut tables = Tables::open(entry.state, &self.names, entry.level)?;
+        let mut tables = Tables::open(entry.state, &self.names.email)?;
         let (state, now_ms) = (entry.state, entry.at.now_ms);
         let people = || RecipientTables::open(state, &self.names, entry.level);
         let short = || PhoneMessageTables::open(state, &self.names.short);
@@ -142,7 +142,7 @@ impl Part for Messages {
             }
             Command::Settle { shard, results } => {
                 for (id, result) in results {
-                    record_send_result(&mut tables, (*shard, *id), result, now_ms)?;
+                    record_send_result(&mut tables, (*shard, *id), result, now_ms, entry.level)?;
                 }
                 Ok(Ok(Outcome::Noted))
             }
@@ -212,7 +212,8 @@ impl Part for Messages {
                 Ok(Ok(Outcome::Noted))
             }
             Command::Return { shard, id, news } => {
-                bounces::record_feedback(&mut tables, &mut people()?.choices, (*shard, *id), news, now_ms)?;
+                let choices = &mut people()?.choices;
+                bounces::record_feedback(&mut tables, choices, (*shard, *id), news, now_ms, entry.level)?;
                 Ok(Ok(Outcome::Noted))
             }
             Command::PutTimed { by, id, timed: said } => {
@@ -331,7 +332,7 @@ fn queue_messages(
             }
         }
         let message = Message { draft: draft.clone(), written_ms: now_ms, failures: 0, state };
-        tables.put(&StoredMessage::Base(message), None)?;
+        tables.put(&StoredMessage::Base(message), None, level)?;
         count += 1;
     }
     Ok(count)
@@ -363,13 +364,14 @@ fn record_send_result(
     (shard, id): (u32, MessageId),
     result: &SendResult,
     now_ms: u64,
+    level: Level,
 ) -> Result<(), FatalError> {
     let Some(before) = tables.message(shard, id)? else { return Ok(()) };
     if !matches!(before.status(), MessageStatus::Waiting { .. }) {
         return Ok(());
     }
     let (state, failures) = status_after_attempt(result, before.failures(), now_ms);
-    tables.put(&before.with_status(state, failures), Some(&before))
+    tables.put(&before.with_status(state, failures), Some(&before), level)
 }
 
 /// Returns a message's status and failure count after a delivery attempt.

@@ -1,10 +1,5 @@
 //! Quota counters, which bound the e-mails, SMS and free bookings that visitors can cause.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_quotas` | kind, subject hash, action id or 0 for the total | end of the window, amount |
-//! | `messages_quota_expiries` | end of the window, kind, subject hash, action id | none; indexes rows by expiry |
-//!
 //! A counter's window starts with its first use. When the window ends, the counter starts from zero, and later
 //! commands delete its rows. Counters belong to no account, so deleting an account does not reset them. They
 //! identify their subject only by a hash.
@@ -15,10 +10,10 @@
 //! is assigned to a new group, they start from zero. So do the per-recipient counters of a shard that moves.
 //! The tables exist from feature level 9.
 
-use marquee_ledger::{FatalError, TableVisitor, person};
+use marquee_ledger::{FatalError, person};
 use marquee_replication::Level;
 use marquee_schema::Stored;
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use super::command::{Outcome, PER_RECIPIENT_DAILY_MAX, Refusal};
@@ -26,7 +21,7 @@ use super::entity::{MessageDraft, MessageSubject, RateLimitCategory};
 use super::opt_outs::MailboxId;
 use crate::accounts::EmailAddress;
 use crate::levels;
-use crate::tables::read_table;
+use crate::tables::tables;
 
 /// The shard that stores the counters of [`QuotaCharge`]s.
 pub const QUOTA_SHARD: u32 = 0;
@@ -164,44 +159,23 @@ impl Counter {
     }
 }
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct QuotaTableNames {
-    rows: String,
-    expiries: String,
+tables! {
+    QuotaTableNames, QuotaTables;
+
+    /// Kind, subject hash, action id or 0 for the total → end of the window, amount.
+    rows: "messages_quotas", RowKey => Row;
+    /// End of the window, kind, subject hash, action id. Indexes rows by expiry.
+    expiries: "messages_quota_expiries", ExpiryKey => ();
 }
 
 impl QuotaTableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/messages_{table}");
-        Self { rows: name("quotas"), expiries: name("quota_expiries") }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<RowKey, Row>(TableDefinition::new(&self.rows))?;
-        visitor.table::<ExpiryKey, ()>(TableDefinition::new(&self.expiries))
-    }
-
     pub(super) fn sms_count(&self, state: &ReadTransaction, now_ms: u64) -> Result<u32, FatalError> {
-        let Some(rows) = read_table::<RowKey, Row>(state, &self.rows)? else { return Ok(0) };
+        let Some(rows) = self.rows.read(state)? else { return Ok(0) };
         Ok(QuotaCharge::sms(0).counter().total(&rows, now_ms)?.1)
     }
 }
 
-/// The tables, open for writing.
-pub(super) struct QuotaTables<'t> {
-    rows: Table<'t, RowKey, Row>,
-    expiries: Table<'t, ExpiryKey, ()>,
-}
-
-impl<'t> QuotaTables<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &QuotaTableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            rows: state.open_table(TableDefinition::new(&names.rows))?,
-            expiries: state.open_table(TableDefinition::new(&names.expiries))?,
-        })
-    }
-
+impl QuotaTables<'_> {
     /// Adds all charges, or none if one exceeds its limit. Skips counters that already include `action`.
     pub(super) fn count(
         &mut self,

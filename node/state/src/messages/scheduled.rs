@@ -1,10 +1,5 @@
 //! Scheduled messages from organizers to ticket holders, sent at a set time before or after each performance.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_timed` | account id, message id | [`ScheduledMessage`] |
-//! | `messages_timed_sent` | account id, message id, performance id | the number of recipients |
-//!
 //! Like announcements, they are stored in the author's shard, whose leader fans them out when they are due.
 //! Due times are computed from the current catalog rather than stored, so rescheduling or canceling a
 //! performance cannot make them stale.
@@ -13,15 +8,15 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
 use marquee_ledger::rows_read::count_key;
-use marquee_ledger::{AccountId, EventId, FatalError, PerformanceId, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError, PerformanceId};
 use marquee_schema::Stored;
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use super::announcements::TEXT_CHARS_MAX;
 use super::command::Refusal;
 use crate::accounts::EmailAddress;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
 /// The allowed offset from the performance, in days; negative is before it.
 pub const DAY_OFFSET_RANGE: std::ops::RangeInclusive<i16> = -365..=60;
@@ -108,48 +103,16 @@ type ScheduledKey = (u128, u128);
 /// The key of the table of completed sends: account id, message id, performance id.
 type SentKey = (u128, u128, u128);
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct ScheduledTableNames {
-    all: String,
-    sent: String,
+tables! {
+    ScheduledTableNames, ScheduledTables;
+
+    /// Account id, message id → [`ScheduledMessage`].
+    all: "messages_timed", ScheduledKey => RecordBytes;
+    /// Account id, message id, performance id → the number of recipients.
+    sent: "messages_timed_sent", SentKey => u32;
 }
 
-impl ScheduledTableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/messages_{table}");
-        Self { all: name("timed"), sent: name("timed_sent") }
-    }
-
-    fn messages_table(&self) -> TableDefinition<'_, ScheduledKey, &'static [u8]> {
-        TableDefinition::new(&self.all)
-    }
-
-    fn sent_table(&self) -> TableDefinition<'_, SentKey, u32> {
-        TableDefinition::new(&self.sent)
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.messages_table())?;
-        visitor.table(self.sent_table())
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct ScheduledTables<'t> {
-    all: Table<'t, ScheduledKey, &'static [u8]>,
-    sent: Table<'t, SentKey, u32>,
-}
-
-impl<'t> ScheduledTables<'t> {
-    /// Opens the tables, creating missing ones. Must not be called below feature level 6.
-    pub(super) fn open(state: &'t WriteTransaction, names: &ScheduledTableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            all: state.open_table(names.messages_table())?,
-            sent: state.open_table(names.sent_table())?,
-        })
-    }
-
+impl ScheduledTables<'_> {
     /// Creates or updates a scheduled message, keeping its send history.
     pub(super) fn put(
         &mut self,
@@ -220,7 +183,7 @@ impl<'t> ScheduledTables<'t> {
 }
 
 fn read_by_author(
-    table: &impl ReadableTable<ScheduledKey, &'static [u8]>,
+    table: &impl ReadableTable<ScheduledKey, RecordBytes>,
     by: AccountId,
 ) -> Result<Vec<ScheduledMessage>, FatalError> {
     table.range((by.0, 0)..=(by.0, u128::MAX))?.map(|row| decode(row?.1.value())).collect()
@@ -232,7 +195,7 @@ pub(super) fn list_by_author(
     names: &ScheduledTableNames,
     by: AccountId,
 ) -> Result<Vec<ScheduledMessage>, FatalError> {
-    let table = read_table::<ScheduledKey, &'static [u8]>(state, &names.all)?;
+    let table = names.all.read(state)?;
     table.map_or_else(|| Ok(Vec::new()), |table| read_by_author(&table, by))
 }
 
@@ -244,7 +207,7 @@ pub(super) fn stored_ids(
 ) -> Result<BTreeSet<u128>, FatalError> {
     let mut ids: BTreeSet<u128> =
         list_by_author(state, names, by)?.iter().map(|message| message.id).collect();
-    let Some(sent) = read_table::<SentKey, u32>(state, &names.sent)? else { return Ok(ids) };
+    let Some(sent) = names.sent.read(state)? else { return Ok(ids) };
     let mut next = Some(0_u128);
     while let Some(from) = next {
         let (first, last): (SentKey, SentKey) = ((by.0, from, 0), (by.0, u128::MAX, u128::MAX));
@@ -262,7 +225,7 @@ pub(super) fn list_page(
     after: Option<(AccountId, u128)>,
     limit: usize,
 ) -> Result<Vec<ScheduledMessage>, FatalError> {
-    let Some(table) = read_table::<ScheduledKey, &'static [u8]>(state, &names.all)? else {
+    let Some(table) = names.all.read(state)? else {
         return Ok(Vec::new());
     };
     let from = after.map_or(std::ops::Bound::Unbounded, |(by, id)| std::ops::Bound::Excluded((by.0, id)));
@@ -278,6 +241,6 @@ pub(super) fn recipient_count(
     message: &ScheduledMessage,
     performance: PerformanceId,
 ) -> Result<Option<u32>, FatalError> {
-    let Some(table) = read_table::<SentKey, u32>(state, &names.sent)? else { return Ok(None) };
+    let Some(table) = names.sent.read(state)? else { return Ok(None) };
     Ok(table.get((message.by.0, message.id, performance.0))?.map(|recipients| recipients.value()))
 }

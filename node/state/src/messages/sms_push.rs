@@ -1,19 +1,13 @@
 //! Short messages: notifications sent to an account's phone by SMS or push.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_profiles` | account id | [`PhoneProfile`] |
-//! | `messages_short` | account id, sequence number | [`PhoneMessage`] |
-//! | `messages_short_waiting` | priority, due time, account id, sequence number | none; the delivery queue |
-//!
 //! Short messages are stored in the account's shard. The commit that adds a notification also adds a short
 //! message for each channel that the account has enabled for its kind. Notifications are deduplicated, so
 //! short messages are too. The tables exist from feature level 6.
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, TableVisitor};
+use marquee_ledger::{AccountId, FatalError};
 use marquee_schema::Stored;
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use super::command::SendResult;
@@ -23,7 +17,7 @@ use super::part::status_after_attempt;
 use super::phone::{PhoneNumber, PhoneState};
 use super::preferences::{Channel, NotificationKind, Preferences};
 use crate::shards::ShardStates;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
 /// The maximum number of verification codes per account per day.
 pub const CODES_PER_DAY_MAX: usize = 5;
@@ -119,49 +113,23 @@ impl PhoneMessageContent {
     }
 }
 
-type RecordBytes = &'static [u8];
 /// The key of the message table: account id, sequence number.
 type MessageKey = (u128, u64);
 /// The key of the delivery queue: priority, due time, account id, sequence number.
 type QueueKey = (u8, u64, u128, u64);
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct PhoneTableNames {
-    profiles: String,
-    messages: String,
-    waiting: String,
+tables! {
+    PhoneTableNames, PhoneMessageTables;
+
+    /// Account id → [`PhoneProfile`].
+    profiles: "messages_profiles", u128 => RecordBytes;
+    /// Account id, sequence number → [`PhoneMessage`].
+    messages: "messages_short", MessageKey => RecordBytes;
+    /// Priority, due time, account id, sequence number. The delivery queue.
+    waiting: "messages_short_waiting", QueueKey => ();
 }
 
-impl PhoneTableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/messages_{table}");
-        Self { profiles: name("profiles"), messages: name("short"), waiting: name("short_waiting") }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.profiles))?;
-        visitor.table::<MessageKey, RecordBytes>(TableDefinition::new(&self.messages))?;
-        visitor.table::<QueueKey, ()>(TableDefinition::new(&self.waiting))
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct PhoneMessageTables<'t> {
-    profiles: Table<'t, u128, RecordBytes>,
-    messages: Table<'t, MessageKey, RecordBytes>,
-    waiting: Table<'t, QueueKey, ()>,
-}
-
-impl<'t> PhoneMessageTables<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &PhoneTableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            profiles: state.open_table(TableDefinition::new(&names.profiles))?,
-            messages: state.open_table(TableDefinition::new(&names.messages))?,
-            waiting: state.open_table(TableDefinition::new(&names.waiting))?,
-        })
-    }
-
+impl PhoneMessageTables<'_> {
     pub(super) fn update_profile<T>(
         &mut self,
         account: AccountId,
@@ -294,13 +262,13 @@ pub struct PhoneMessageReader<'t> {
 impl PhoneMessageReader<'_> {
     /// Returns an account's profile, or the default if it has none.
     pub fn profile(&self, account: AccountId) -> Result<PhoneProfile, FatalError> {
-        let table = read_table::<u128, RecordBytes>(self.state, &self.names.profiles)?;
+        let table = self.names.profiles.read(self.state)?;
         table.map_or_else(|| Ok(PhoneProfile::default()), |table| read_profile(&table, account))
     }
 
     /// Returns an account's stored messages, newest first.
     pub fn messages(&self, account: AccountId) -> Result<Vec<PhoneMessage>, FatalError> {
-        let table = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)?;
+        let table = self.names.messages.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| read_messages(&table, account))
     }
 
@@ -310,8 +278,8 @@ impl PhoneMessageReader<'_> {
         now_ms: u64,
         limit: usize,
     ) -> Result<(Vec<PhoneMessage>, Option<u64>), FatalError> {
-        let waiting = read_table::<QueueKey, ()>(self.state, &self.names.waiting)?;
-        let messages = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)?;
+        let waiting = self.names.waiting.read(self.state)?;
+        let messages = self.names.messages.read(self.state)?;
         let (mut due, mut later) = (Vec::new(), Vec::new());
         let Some((waiting, messages)) = waiting.zip(messages) else { return Ok((due, None)) };
         let shards = ShardStates::read(self.state, self.namespace)?;

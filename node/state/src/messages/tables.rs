@@ -1,19 +1,11 @@
 //! The tables of the messages part.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_messages` | shard, message id | [`StoredMessage`] |
-//! | `messages_waiting` | due time, shard, message id | none; the delivery queue, with less urgent e-mail offset by `AUDIENCE_QUEUE_OFFSET_MS` or `BULK_QUEUE_OFFSET_MS` |
-//! | `messages_ages` | creation time, shard, message id | none; indexes messages by age |
-//! | `messages_orders` | shard, first message id of an e-mail address, order id, message id | account id or 0; indexes an address's orders and the messages about them |
-//!
 //! Other tables are in [`notifications`], [`opt_outs`] and [`announcements`], from feature level 5, and in
 //! [`scheduled`] and [`waitlist`], from feature level 6. Those in [`quotas`](super::quotas) exist from
 //! feature level 9.
 //!
-//! All table names are prefixed with the group's namespace. Values are checksummed records. The tables are
-//! created with the first message. A group below feature level 4 therefore has none, so older nodes can still
-//! install its snapshots.
+//! The tables are created with the first message. A group below feature level 4 therefore has none, so older nodes
+//! can still install its snapshots.
 
 use std::collections::BTreeSet;
 
@@ -21,10 +13,7 @@ use marquee_ledger::change::OrderNotice;
 use marquee_ledger::rows_read::count_key;
 use marquee_ledger::{AccountId, FatalError, OrderId, PerformanceId, TableVisitor};
 use marquee_replication::Level;
-use redb::{
-    ReadTransaction, ReadableTable, ReadableTableMetadata, Table, TableDefinition, TableHandle,
-    WriteTransaction,
-};
+use redb::{ReadTransaction, ReadableTable, ReadableTableMetadata, WriteTransaction};
 
 use super::announcements::{self, Announcement};
 use super::entity::{Message, MessageId, MessageStatus, MessageSubject};
@@ -38,9 +27,8 @@ use super::waitlist::{self, WaitlistEntry, WaitlistProgress};
 use crate::accounts::{EmailAddress, shard_of};
 use crate::levels;
 use crate::shards::ShardStates;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
-type RecordBytes = &'static [u8];
 /// The key of the message table: shard, message id.
 type MessageKey = (u32, u128);
 /// The key of the delivery queue and of the age index: time, shard, message id.
@@ -74,13 +62,9 @@ fn audience_sort_key(message: &StoredMessage) -> Option<u64> {
     Some(AUDIENCE_QUEUE_OFFSET_MS + due_ms.min(AUDIENCE_QUEUE_OFFSET_MS - 1))
 }
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
+/// The names of all the part's tables in one group.
 pub(super) struct TableNames {
-    messages: String,
-    waiting: String,
-    ages: String,
-    orders: String,
+    pub(super) email: EmailTableNames,
     pub(super) notifications: notifications::NotificationTableNames,
     pub(super) choices: opt_outs::OptOutTableName,
     pub(super) announcements: announcements::AnnouncementTableNames,
@@ -92,12 +76,8 @@ pub(super) struct TableNames {
 
 impl TableNames {
     pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| [namespace, "/messages_", table].concat();
         Self {
-            messages: name("messages"),
-            waiting: name("waiting"),
-            ages: name("ages"),
-            orders: name("orders"),
+            email: EmailTableNames::new(namespace),
             notifications: notifications::NotificationTableNames::new(namespace),
             choices: opt_outs::OptOutTableName::new(namespace),
             announcements: announcements::AnnouncementTableNames::new(namespace),
@@ -109,10 +89,7 @@ impl TableNames {
     }
 
     pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<MessageKey, RecordBytes>(TableDefinition::new(&self.messages))?;
-        visitor.table::<TimeIndexKey, ()>(TableDefinition::new(&self.waiting))?;
-        visitor.table::<TimeIndexKey, ()>(TableDefinition::new(&self.ages))?;
-        visitor.table::<OrderIndexKey, u128>(TableDefinition::new(&self.orders))?;
+        self.email.visit_tables(visitor)?;
         self.notifications.visit_tables(visitor)?;
         self.choices.visit_tables(visitor)?;
         self.announcements.visit_tables(visitor)?;
@@ -121,38 +98,24 @@ impl TableNames {
         self.wishes.visit_tables(visitor)?;
         self.quotas.visit_tables(visitor)
     }
-
-    /// Returns whether the tables have been created.
-    pub(super) fn tables_exist(&self, state: &WriteTransaction) -> Result<bool, FatalError> {
-        Ok(state.list_tables()?.any(|table| table.name() == self.messages))
-    }
 }
 
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    messages: Table<'t, MessageKey, RecordBytes>,
-    waiting: Table<'t, TimeIndexKey, ()>,
-    ages: Table<'t, TimeIndexKey, ()>,
-    orders: Table<'t, OrderIndexKey, u128>,
-    level: Level,
+tables! {
+    EmailTableNames, Tables;
+
+    /// Shard, message id → [`StoredMessage`].
+    messages: "messages_messages", MessageKey => RecordBytes;
+    /// Due time, shard, message id. The delivery queue, with less urgent e-mail offset by `AUDIENCE_QUEUE_OFFSET_MS` or
+    /// `BULK_QUEUE_OFFSET_MS`.
+    waiting: "messages_waiting", TimeIndexKey => ();
+    /// Creation time, shard, message id. Indexes messages by age.
+    ages: "messages_ages", TimeIndexKey => ();
+    /// Shard, first message id of an e-mail address, order id, message id → account id or 0; indexes an address's
+    /// orders and the messages about them.
+    orders: "messages_orders", OrderIndexKey => u128;
 }
 
-impl<'t> Tables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(
-        state: &'t WriteTransaction,
-        names: &TableNames,
-        level: Level,
-    ) -> Result<Self, FatalError> {
-        Ok(Self {
-            messages: state.open_table(TableDefinition::new(&names.messages))?,
-            waiting: state.open_table(TableDefinition::new(&names.waiting))?,
-            ages: state.open_table(TableDefinition::new(&names.ages))?,
-            orders: state.open_table(TableDefinition::new(&names.orders))?,
-            level,
-        })
-    }
-
+impl Tables<'_> {
     pub(super) fn message(&self, shard: u32, id: MessageId) -> Result<Option<StoredMessage>, FatalError> {
         self.messages.get((shard, id.0))?.map(|record| StoredMessage::decode(record.value())).transpose()
     }
@@ -162,12 +125,13 @@ impl<'t> Tables<'t> {
         &mut self,
         message: &StoredMessage,
         before: Option<&StoredMessage>,
+        level: Level,
     ) -> Result<(), FatalError> {
         let (shard, id) = (shard_of(message.recipient()), message.id().0);
         if let Some(before) = before {
             self.dequeue(shard, before)?;
         }
-        let audience_key = audience_sort_key(message).filter(|_key| self.level >= levels::BOUNDED_WORK);
+        let audience_key = audience_sort_key(message).filter(|_key| level >= levels::BOUNDED_WORK);
         if let Some(queued_ms) = audience_key.or_else(|| queue_sort_key(message)) {
             self.waiting.insert((queued_ms, shard, id), ())?;
         }
@@ -362,7 +326,7 @@ impl<'t> Snapshot<'t> {
         now_ms: u64,
         limit: usize,
     ) -> Result<(Vec<StoredMessage>, Option<u64>), FatalError> {
-        let Some(waiting) = read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)? else {
+        let Some(waiting) = self.names.email.waiting.read(self.state)? else {
             return Ok((Vec::new(), None));
         };
         let shards = ShardStates::read(self.state, &self.namespace)?;
@@ -397,7 +361,7 @@ impl<'t> Snapshot<'t> {
         limit: usize,
     ) -> Result<(Vec<Message>, u64), FatalError> {
         let (mut found, mut reached_ms) = (Vec::new(), from_ms.min(now_ms));
-        let Some(waiting) = read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)? else {
+        let Some(waiting) = self.names.email.waiting.read(self.state)? else {
             return Ok((found, reached_ms));
         };
         let shards = ShardStates::read(self.state, &self.namespace)?;
@@ -439,7 +403,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn for_each_pending_email(&self, inspect: &mut dyn FnMut(&StoredMessage)) -> Result<(), FatalError> {
-        let Some(waiting) = read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)? else {
+        let Some(waiting) = self.names.email.waiting.read(self.state)? else {
             return Ok(());
         };
         for row in waiting.range((0, 0, 0)..)? {
@@ -456,8 +420,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn pending_count(&self) -> Result<u64, FatalError> {
-        Ok(read_table::<TimeIndexKey, ()>(self.state, &self.names.waiting)?
-            .map_or(Ok(0), |waiting| waiting.len())?)
+        Ok(self.names.email.waiting.read(self.state)?.map_or(Ok(0), |waiting| waiting.len())?)
     }
 
     /// Looks up a message with a released subject by id.
@@ -469,7 +432,7 @@ impl<'t> Snapshot<'t> {
     }
 
     fn stored_message(&self, shard: u32, id: MessageId) -> Result<Option<StoredMessage>, FatalError> {
-        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
+        let Some(messages) = self.names.email.messages.read(self.state)? else {
             return Ok(None);
         };
         messages.get((shard, id.0))?.map(|record| StoredMessage::decode(record.value())).transpose()
@@ -481,7 +444,7 @@ impl<'t> Snapshot<'t> {
     /// Fails on a storage error.
     pub fn waitlist_messages(&self, shard: u32, recipient: MessageId) -> Result<Vec<Message>, FatalError> {
         let mut found = Vec::new();
-        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
+        let Some(messages) = self.names.email.messages.read(self.state)? else {
             return Ok(found);
         };
         let cause = u128::from(u64::MAX);
@@ -500,7 +463,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn recipient_language(&self, to: &EmailAddress) -> Result<Option<String>, FatalError> {
-        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
+        let Some(messages) = self.names.email.messages.read(self.state)? else {
             return Ok(None);
         };
         let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));
@@ -521,13 +484,13 @@ impl<'t> Snapshot<'t> {
     /// Fails on a storage error.
     pub fn recipient_keys(&self) -> Result<BTreeSet<(u32, u128)>, FatalError> {
         let mut keys = BTreeSet::new();
-        if let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? {
+        if let Some(messages) = self.names.email.messages.read(self.state)? {
             for row in messages.iter()? {
                 let (shard, id) = row?.0.value();
                 keys.insert((shard, id & !u128::from(u64::MAX)));
             }
         }
-        if let Some(orders) = read_table::<OrderIndexKey, u128>(self.state, &self.names.orders)? {
+        if let Some(orders) = self.names.email.orders.read(self.state)? {
             for row in orders.iter()?.inspect(count_key) {
                 let (shard, first, _order, _message) = row?.0.value();
                 keys.insert((shard, first));
@@ -558,7 +521,7 @@ impl<'t> Snapshot<'t> {
         limit: usize,
         is_meant: impl Fn(u128) -> bool,
     ) -> Result<Vec<OrderId>, FatalError> {
-        let Some(orders) = read_table::<OrderIndexKey, u128>(self.state, &self.names.orders)? else {
+        let Some(orders) = self.names.email.orders.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (shard, first) = (shard_of(of), first_message_id(of));
@@ -585,7 +548,7 @@ impl<'t> Snapshot<'t> {
         to: &EmailAddress,
         order: OrderId,
     ) -> Result<Vec<Message>, FatalError> {
-        let Some(orders) = read_table::<OrderIndexKey, u128>(self.state, &self.names.orders)? else {
+        let Some(orders) = self.names.email.orders.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (shard, first) = (shard_of(to), first_message_id(to));
@@ -746,7 +709,7 @@ impl<'t> Snapshot<'t> {
                 return Ok(true);
             }
         }
-        let Some(messages) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.messages)? else {
+        let Some(messages) = self.names.email.messages.read(self.state)? else {
             return Ok(false);
         };
         let (shard, ids) = (shard_of(to), MessageId::range_for_recipient(to));

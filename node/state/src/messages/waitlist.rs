@@ -1,11 +1,5 @@
 //! Waitlists for sold-out performances.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `messages_wishes` | shard, performance id, position | [`WaitlistEntry`] |
-//! | `messages_wishers` | shard, performance id, hash of the account, the e-mail address or an alias's mailbox | position |
-//! | `messages_calls` | shard, performance id | [`WaitlistProgress`] |
-//!
 //! A performance's whole waitlist is stored in one shard, so that it has a single order. The shard is derived
 //! from the performance id. The waitlist stays in that shard when the venue moves, because every node knows
 //! the seat availability.
@@ -13,17 +7,17 @@
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, PerformanceId, TableVisitor, person};
+use marquee_ledger::{AccountId, FatalError, PerformanceId, person};
 use marquee_replication::Level;
 use marquee_schema::Stored;
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable, WriteTransaction};
 use serde::Deserialize;
 
 use super::opt_outs::MailboxId;
 use crate::accounts::EmailAddress;
 use crate::directory::SHARD_COUNT;
 use crate::levels;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
 /// The maximum length of a waitlist.
 pub const WAITLIST_LENGTH_MAX: u64 = 10_000;
@@ -109,45 +103,25 @@ fn entry_key_range((shard, performance): WaitlistKey) -> std::ops::RangeInclusiv
     (shard, performance, 0)..=(shard, performance, u64::MAX)
 }
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct WaitlistTableNames {
-    wishes: String,
-    wishers: String,
-    calls: String,
+tables! {
+    WaitlistTableNames, WaitlistTables;
+
+    /// Shard, performance id, position → [`WaitlistEntry`].
+    wishes: "messages_wishes", EntryKey => RecordBytes;
+    /// Shard, performance id, hash of the account, the e-mail address or an alias's mailbox → position.
+    wishers: "messages_wishers", EntryKey => u64;
+    /// Shard, performance id → [`WaitlistProgress`].
+    calls: "messages_calls", WaitlistKey => RecordBytes;
 }
 
 impl WaitlistTableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/messages_{table}");
-        Self { wishes: name("wishes"), wishers: name("wishers"), calls: name("calls") }
-    }
-
-    fn entries_table(&self) -> TableDefinition<'_, EntryKey, &'static [u8]> {
-        TableDefinition::new(&self.wishes)
-    }
-
-    fn members_table(&self) -> TableDefinition<'_, EntryKey, u64> {
-        TableDefinition::new(&self.wishers)
-    }
-
-    fn progress_table(&self) -> TableDefinition<'_, WaitlistKey, &'static [u8]> {
-        TableDefinition::new(&self.calls)
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.entries_table())?;
-        visitor.table(self.members_table())?;
-        visitor.table(self.progress_table())
-    }
-
     /// Returns the shards that contain a waitlist entry.
     pub(super) fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
-        if !state.list_tables()?.any(|table| table.name() == self.wishes) {
+        if !self.wishes.exists(state)? {
             return Ok(BTreeSet::new());
         }
         let mut shards = BTreeSet::new();
-        let table = state.open_table(self.entries_table())?;
+        let table = self.wishes.open(state)?;
         let mut next = Some(0);
         while let Some(from) = next {
             let found = table.range((from, 0, 0)..)?.next().transpose()?.map(|row| row.0.value().0);
@@ -158,23 +132,7 @@ impl WaitlistTableNames {
     }
 }
 
-/// The tables, open for writing.
-pub(super) struct WaitlistTables<'t> {
-    wishes: Table<'t, EntryKey, &'static [u8]>,
-    wishers: Table<'t, EntryKey, u64>,
-    calls: Table<'t, WaitlistKey, &'static [u8]>,
-}
-
-impl<'t> WaitlistTables<'t> {
-    /// Opens the tables, creating missing ones. Must not be called below feature level 6.
-    pub(super) fn open(state: &'t WriteTransaction, names: &WaitlistTableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            wishes: state.open_table(names.entries_table())?,
-            wishers: state.open_table(names.members_table())?,
-            calls: state.open_table(names.progress_table())?,
-        })
-    }
-
+impl WaitlistTables<'_> {
     /// Appends a person to the waitlist unless they are already on it. Returns `false` if it is full.
     pub(super) fn add(
         &mut self,
@@ -269,7 +227,7 @@ pub(super) fn performances_with_waitlist(
     after: Option<PerformanceId>,
     limit: usize,
 ) -> Result<Vec<PerformanceId>, FatalError> {
-    let Some(table) = read_table::<EntryKey, &'static [u8]>(state, &names.wishes)? else {
+    let Some(table) = names.wishes.read(state)? else {
         return Ok(Vec::new());
     };
     let mut found = Vec::new();
@@ -291,7 +249,7 @@ pub(super) fn length_bound(
     names: &WaitlistTableNames,
     performance: PerformanceId,
 ) -> Result<u64, FatalError> {
-    let Some(table) = read_table::<EntryKey, &'static [u8]>(state, &names.wishes)? else { return Ok(0) };
+    let Some(table) = names.wishes.read(state)? else { return Ok(0) };
     let mut rows = table.range(entry_key_range(waitlist_key(performance)))?;
     let Some(first) = rows.next().transpose()?.map(|row| row.0.value().2) else { return Ok(0) };
     let last = rows.next_back().transpose()?.map_or(first, |row| row.0.value().2);
@@ -306,7 +264,7 @@ pub(super) fn entries_after(
     place: u64,
     limit: usize,
 ) -> Result<Vec<(u64, WaitlistEntry)>, FatalError> {
-    let Some(table) = read_table::<EntryKey, &'static [u8]>(state, &names.wishes)? else {
+    let Some(table) = names.wishes.read(state)? else {
         return Ok(Vec::new());
     };
     let (shard, performance) = waitlist_key(performance);
@@ -325,7 +283,7 @@ pub(super) fn read_progress(
     names: &WaitlistTableNames,
     performance: PerformanceId,
 ) -> Result<WaitlistProgress, FatalError> {
-    let Some(table) = read_table::<WaitlistKey, &'static [u8]>(state, &names.calls)? else {
+    let Some(table) = names.calls.read(state)? else {
         return Ok(WaitlistProgress::default());
     };
     let calls = table.get(waitlist_key(performance))?.map(|record| decode(record.value())).transpose()?;

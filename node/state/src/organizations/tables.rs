@@ -1,33 +1,20 @@
 //! The tables of the organizations part.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `organizations_records` | organization id | [`Organization`] |
-//! | `organizations_extensions` | organization id | [`OrganizationExtension`], unless it is empty; a row without a record is a tombstone; from feature level 13 on |
-//! | `organizations_invitations` | organization id | its open [`Invitation`]s, oldest first |
-//! | `organizations_slugs` | hash of a slug, which stays when the slug is erased | organization id; from feature level 18 on |
-//! | `organizations_hosts` | host name | id of the organization that last proved ownership; from feature level 18 on |
-//! | `organizations_members` | account id, organization id | none; indexes the teams |
-//! | `organizations_payout_accounts` | gateway, the gateway's account id | organization id |
-//! | `organizations_counter` | none | the number of ids issued |
-//!
-//! All table names are prefixed with the group's namespace. The tables are created with the first command. A group
-//! below feature level 11 therefore has none, so older nodes can still install its snapshots.
+//! The tables are created with the first command. A group below feature level 11 therefore has none, so older nodes
+//! can still install its snapshots.
 
 use std::sync::Arc;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, Level, OrganizationId, TableVisitor};
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle as _, WriteTransaction};
+use marquee_ledger::{AccountId, FatalError, Level, OrganizationId};
+use redb::{ReadTransaction, ReadableTable, WriteTransaction};
 
 use super::command::Invitation;
 use super::entity::{Organization, PayoutAccount};
 use super::extension::OrganizationExtension;
-use crate::levels;
 use crate::machine::PublicExtensions;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, TableName, tables};
 
-type RecordBytes = &'static [u8];
 type PayoutKey = (&'static str, &'static str);
 
 /// Set in the counter of every id issued here. Accounts count up from zero, so they never get the same id.
@@ -38,49 +25,34 @@ pub(super) const fn is_issued_here(id: OrganizationId) -> bool {
     id.0 & AccountId::from_parts(0, 0, COUNTER_FLAG).0 != 0
 }
 
-pub(super) struct TableNames {
-    records: String,
-    extensions: String,
-    invitations: String,
-    slugs: String,
-    hosts: String,
-    members: String,
-    payout_accounts: String,
-    counter: String,
+tables! {
+    TableNames, Tables(Level);
+
+    /// Organization id → [`Organization`].
+    records: "organizations_records", u128 => RecordBytes;
+    /// Organization id → its open [`Invitation`]s, oldest first.
+    invitations: "organizations_invitations", u128 => RecordBytes;
+    /// Account id, organization id. Indexes the teams.
+    members: "organizations_members", (u128, u128) => ();
+    /// Gateway, the gateway's account id → organization id.
+    payout_accounts: "organizations_payout_accounts", PayoutKey => u128;
+    /// Hash of a slug, which stays when the slug is erased → organization id.
+    slugs: "organizations_slugs", u128 => u128, since STOREFRONTS;
+    /// Host name → id of the organization that last proved ownership.
+    hosts: "organizations_hosts", &'static str => u128, since STOREFRONTS;
+    /// The number of ids issued.
+    counter: "organizations_counter", () => u64;
+    /// Organization id → [`OrganizationExtension`], unless it is empty; a row without a record is a tombstone.
+    extensions: "organizations_extensions", u128 => RecordBytes, since EXTENSIONS;
 }
 
 impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/organizations_{table}");
-        Self {
-            records: name("records"),
-            extensions: name("extensions"),
-            invitations: name("invitations"),
-            slugs: name("slugs"),
-            hosts: name("hosts"),
-            members: name("members"),
-            payout_accounts: name("payout_accounts"),
-            counter: name("counter"),
-        }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.records))?;
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.invitations))?;
-        visitor.table::<(u128, u128), ()>(TableDefinition::new(&self.members))?;
-        visitor.table::<PayoutKey, u128>(TableDefinition::new(&self.payout_accounts))?;
-        visitor.table::<u128, u128>(TableDefinition::new(&self.slugs))?;
-        visitor.table::<&str, u128>(TableDefinition::new(&self.hosts))?;
-        visitor.table::<(), u64>(TableDefinition::new(&self.counter))?;
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.extensions))
-    }
-
     /// Reads all records without creating a table.
     pub(super) fn load(&self, state: &WriteTransaction) -> Result<Vec<Arc<Organization>>, FatalError> {
-        if !state.list_tables()?.any(|table| table.name() == self.records) {
+        if !self.records.exists(state)? {
             return Ok(Vec::new());
         }
-        decode_all(&state.open_table(TableDefinition::<u128, RecordBytes>::new(&self.records))?)
+        decode_all(&self.records.open(state)?)
     }
 
     /// Reads the extensions of `records` without creating a table.
@@ -89,13 +61,10 @@ impl TableNames {
         state: &WriteTransaction,
         records: &[Arc<Organization>],
     ) -> Result<PublicExtensions, FatalError> {
-        if !state.list_tables()?.any(|table| table.name() == self.extensions) {
+        if !self.extensions.exists(state)? {
             return Ok(PublicExtensions::default());
         }
-        read_extensions(
-            &state.open_table(TableDefinition::<u128, RecordBytes>::new(&self.extensions))?,
-            records,
-        )
+        read_extensions(&self.extensions.open(state)?, records)
     }
 }
 
@@ -116,45 +85,7 @@ fn decode_all(records: &impl ReadableTable<u128, RecordBytes>) -> Result<Vec<Arc
     records.iter()?.map(|row| decode::<Organization>(row?.1.value()).map(Arc::new)).collect()
 }
 
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    records: Table<'t, u128, RecordBytes>,
-    /// `None` below feature level 13.
-    extensions: Option<Table<'t, u128, RecordBytes>>,
-    invitations: Table<'t, u128, RecordBytes>,
-    /// `None` below feature level 18.
-    slugs: Option<Table<'t, u128, u128>>,
-    /// `None` below feature level 18.
-    hosts: Option<Table<'t, &'static str, u128>>,
-    members: Table<'t, (u128, u128), ()>,
-    payout_accounts: Table<'t, PayoutKey, u128>,
-    counter: Table<'t, (), u64>,
-}
-
-impl<'t> Tables<'t> {
-    pub(super) fn open(
-        state: &'t WriteTransaction,
-        names: &TableNames,
-        level: Level,
-    ) -> Result<Self, FatalError> {
-        Ok(Self {
-            records: state.open_table(TableDefinition::new(&names.records))?,
-            extensions: (level >= levels::EXTENSIONS)
-                .then(|| state.open_table(TableDefinition::new(&names.extensions)))
-                .transpose()?,
-            invitations: state.open_table(TableDefinition::new(&names.invitations))?,
-            slugs: (level >= levels::STOREFRONTS)
-                .then(|| state.open_table(TableDefinition::new(&names.slugs)))
-                .transpose()?,
-            hosts: (level >= levels::STOREFRONTS)
-                .then(|| state.open_table(TableDefinition::new(&names.hosts)))
-                .transpose()?,
-            members: state.open_table(TableDefinition::new(&names.members))?,
-            payout_accounts: state.open_table(TableDefinition::new(&names.payout_accounts))?,
-            counter: state.open_table(TableDefinition::new(&names.counter))?,
-        })
-    }
-
+impl Tables<'_> {
     pub(super) fn get(&self, id: OrganizationId) -> Result<Option<Organization>, FatalError> {
         self.records.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
@@ -317,13 +248,13 @@ impl<'s> Snapshot<'s> {
 
     /// Returns all records, oldest first.
     pub fn all(&self) -> Result<Vec<Arc<Organization>>, FatalError> {
-        let table = read_table::<u128, RecordBytes>(self.state, &self.names.records)?;
+        let table = self.names.records.read(self.state)?;
         table.map_or(Ok(Vec::new()), |table| decode_all(&table))
     }
 
     /// Returns the extensions of [`all`](Self::all) records.
     pub fn extensions(&self) -> Result<PublicExtensions, FatalError> {
-        match read_table::<u128, RecordBytes>(self.state, &self.names.extensions)? {
+        match self.names.extensions.read(self.state)? {
             Some(table) => read_extensions(&table, &self.all()?),
             None => Ok(PublicExtensions::default()),
         }
@@ -331,8 +262,8 @@ impl<'s> Snapshot<'s> {
 
     /// Returns whether an organization has a tombstone. A record that a restore lost has none.
     pub fn is_deleted(&self, id: OrganizationId) -> Result<bool, FatalError> {
-        let has_row = |name: &str| -> Result<bool, FatalError> {
-            let Some(table) = read_table::<u128, RecordBytes>(self.state, name)? else { return Ok(false) };
+        let has_row = |name: &TableName<u128, RecordBytes>| -> Result<bool, FatalError> {
+            let Some(table) = name.read(self.state)? else { return Ok(false) };
             Ok(table.get(id.0)?.is_some())
         };
         Ok(has_row(&self.names.extensions)? && !has_row(&self.names.records)?)
@@ -340,7 +271,7 @@ impl<'s> Snapshot<'s> {
 
     /// Returns an organization's invitations that are open at `now_ms`, oldest first.
     pub fn invitations(&self, id: OrganizationId, now_ms: u64) -> Result<Vec<Invitation>, FatalError> {
-        let table = read_table::<u128, RecordBytes>(self.state, &self.names.invitations)?;
+        let table = self.names.invitations.read(self.state)?;
         table.map_or(Ok(Vec::new()), |table| open_invitations(&table, id, now_ms))
     }
 }

@@ -1,24 +1,14 @@
 //! The tables of the reviews part.
-//!
-//! | table | key | value |
-//! |---|---|---|
-//! | `reviews_reviews` | event id, review number | [`Review`] |
-//! | `reviews_authors` | event id, account id | the number of the account's review |
-//! | `reviews_summaries` | event id | [`SummaryRecord`]: the summary and the last review number issued |
-//!
-//! All table names are prefixed with the group's namespace. Values are checksummed records.
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, EventId, FatalError, TableVisitor};
+use marquee_ledger::{AccountId, EventId, FatalError};
 use marquee_schema::Stored;
-use redb::{ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use super::command::Change;
 use super::entity::{RatingSummary, Review};
-use crate::tables::read_table;
-
-type RecordBytes = &'static [u8];
+use crate::tables::{RecordBytes, tables};
 
 /// An event's review summary and review counter.
 #[derive(Debug, Clone, Copy, Default, Stored, Deserialize)]
@@ -28,44 +18,18 @@ pub(super) struct SummaryRecord {
     pub(super) last_number: u64,
 }
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct TableNames {
-    reviews: String,
-    authors: String,
-    summaries: String,
+tables! {
+    TableNames, Tables;
+
+    /// Event id, review number → [`Review`].
+    reviews: "reviews_reviews", (u128, u64) => RecordBytes;
+    /// Event id, account id → the number of the account's review.
+    authors: "reviews_authors", (u128, u128) => u64;
+    /// Event id → [`SummaryRecord`]: the summary and the last review number issued.
+    summaries: "reviews_summaries", u128 => RecordBytes;
 }
 
-impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/reviews_{table}");
-        Self { reviews: name("reviews"), authors: name("authors"), summaries: name("summaries") }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<(u128, u64), RecordBytes>(TableDefinition::new(&self.reviews))?;
-        visitor.table::<(u128, u128), u64>(TableDefinition::new(&self.authors))?;
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.summaries))
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    reviews: Table<'t, (u128, u64), RecordBytes>,
-    authors: Table<'t, (u128, u128), u64>,
-    summaries: Table<'t, u128, RecordBytes>,
-}
-
-impl<'t> Tables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            reviews: state.open_table(TableDefinition::new(&names.reviews))?,
-            authors: state.open_table(TableDefinition::new(&names.authors))?,
-            summaries: state.open_table(TableDefinition::new(&names.summaries))?,
-        })
-    }
-
+impl Tables<'_> {
     pub(super) fn review(&self, event: EventId, number: u64) -> Result<Option<Review>, FatalError> {
         self.reviews.get((event.0, number))?.map(|record| decode(record.value())).transpose()
     }
@@ -141,7 +105,7 @@ impl<'t> Snapshot<'t> {
         limit: usize,
         with_hidden: bool,
     ) -> Result<Vec<Review>, FatalError> {
-        let Some(table) = self.open_table::<(u128, u64), RecordBytes>(&self.names.reviews)? else {
+        let Some(table) = self.names.reviews.read(self.state)? else {
             return Ok(Vec::new());
         };
         let mut reviews = Vec::new();
@@ -162,7 +126,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn review(&self, event: EventId, number: u64) -> Result<Option<Review>, FatalError> {
-        let Some(table) = self.open_table::<(u128, u64), RecordBytes>(&self.names.reviews)? else {
+        let Some(table) = self.names.reviews.read(self.state)? else {
             return Ok(None);
         };
         table.get((event.0, number))?.map(|record| decode(record.value())).transpose()
@@ -173,7 +137,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn review_by(&self, event: EventId, account: AccountId) -> Result<Option<Review>, FatalError> {
-        let Some(table) = self.open_table::<(u128, u128), u64>(&self.names.authors)? else { return Ok(None) };
+        let Some(table) = self.names.authors.read(self.state)? else { return Ok(None) };
         let number = table.get((event.0, account.0))?.map(|number| number.value());
         number.map_or(Ok(None), |number| self.review(event, number))
     }
@@ -183,14 +147,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn all_summaries(&self) -> Result<Vec<Change>, FatalError> {
-        let table = self.open_table::<u128, RecordBytes>(&self.names.summaries)?;
+        let table = self.names.summaries.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| read_summaries(&table))
-    }
-
-    fn open_table<K: redb::Key + 'static, V: redb::Value + 'static>(
-        &self,
-        name: &str,
-    ) -> Result<Option<ReadOnlyTable<K, V>>, FatalError> {
-        read_table(self.state, name)
     }
 }

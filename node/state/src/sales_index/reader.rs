@@ -6,14 +6,14 @@ use marquee_ledger::read::Reader;
 use marquee_ledger::record::decode;
 use marquee_ledger::sources::SourceRow;
 use marquee_ledger::{FatalError, OrganizationId, PerformanceId, rows_read};
-use redb::{AccessGuard, ReadOnlyTable, ReadTransaction};
+use redb::{AccessGuard, ReadOnlyTable, ReadTransaction, TableDefinition};
 
 use super::entries::{Batch, Entries};
 use super::{
     Bytes, SCOPE_BYTES, Sale, Scope, Status, View, WAITING_PREFIX, id_at, next_waiting, performance_key,
     stored_legend, table_name, views, waiting_value,
 };
-use crate::tables::read_table;
+use crate::tables::TableName;
 
 /// A group's index as of one commit. It agrees with the ledger in the same transaction.
 pub struct SalesIndex(pub(super) Option<ReadOnlyTable<Bytes, Bytes>>);
@@ -150,7 +150,7 @@ impl SalesIndex {
     /// # Errors
     /// Fails on a storage error.
     pub fn open(state: &ReadTransaction, namespace: &str) -> Result<Self, FatalError> {
-        read_table(state, &table_name(namespace)).map(Self)
+        TableName::from(TableDefinition::new(&table_name(namespace))).read(state).map(Self)
     }
 
     /// Returns whether every source row of the group is indexed.

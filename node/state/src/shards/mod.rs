@@ -37,7 +37,7 @@ pub use rows::RowReader;
 pub(crate) use rows::ShardTables;
 
 use crate::directory::SHARD_COUNT;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, TableName};
 
 /// Returns the owner under which the journal stores a shard's idempotency records. No venue has this number.
 #[must_use]
@@ -45,8 +45,8 @@ pub const fn journal_owner(shard: u32) -> u32 {
     if shard < SHARD_COUNT { u32::MAX - shard } else { 0 }
 }
 
-fn table_name(namespace: &str) -> String {
-    format!("{namespace}/shards_states")
+fn table_name(namespace: &str) -> TableName<u32, RecordBytes> {
+    TableName::new(namespace, "shards_states")
 }
 
 /// The states of a group's shards as of one commit.
@@ -59,7 +59,7 @@ impl ShardStates {
     /// # Errors
     /// Fails on a storage error.
     pub fn read(state: &ReadTransaction, namespace: &str) -> Result<Self, FatalError> {
-        let table = read_table::<u32, &'static [u8]>(state, &table_name(namespace))?;
+        let table = table_name(namespace).read(state)?;
         table.map_or_else(|| Ok(Self::default()), |table| Self::from_table(&table))
     }
 

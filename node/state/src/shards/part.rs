@@ -4,7 +4,7 @@ use marquee_ledger::migration::StoredAnswer;
 use marquee_ledger::record::encode;
 use marquee_ledger::{FatalError, TableVisitor};
 use marquee_schema::{Level, Stored as _};
-use redb::{TableDefinition, WriteTransaction};
+use redb::WriteTransaction;
 
 use super::command::{Command, Refusal, ShardPhase, ShardState, Step};
 use super::rows::ShardTables;
@@ -13,11 +13,12 @@ use crate::directory::SHARD_COUNT;
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
+use crate::tables::{RecordBytes, TableName};
 
 /// The shard moves of one group. Unlike other parts, it writes to their tables, but only to the rows of a shard
 /// that they are not serving.
 pub struct Shards {
-    name: String,
+    name: TableName<u32, RecordBytes>,
     tables: ShardTables,
     /// A copy of the table, because every write to a shard is checked against it.
     states: ShardStates,
@@ -38,10 +39,6 @@ impl Shards {
     pub(crate) fn rejects_writes(&self, partition: Partition) -> bool {
         let Partition::Shard(shard) = partition else { return false };
         !matches!(self.states.get(shard).phase, ShardPhase::Serving | ShardPhase::Draining)
-    }
-
-    fn definition(&self) -> TableDefinition<'_, u32, &'static [u8]> {
-        TableDefinition::new(&self.name)
     }
 
     /// Writes or deletes the command's rows, and returns the shard's next state.
@@ -127,13 +124,13 @@ impl Part for Shards {
     type Change = u32;
 
     fn open(&mut self, state: &WriteTransaction, _all: &mut Vec<u32>) -> Result<(), FatalError> {
-        let states = ShardStates::from_table(&state.open_table(self.definition())?)?;
+        let states = ShardStates::from_table(&self.name.open(state)?)?;
         self.states = states;
         Ok(())
     }
 
     fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table(self.definition())
+        visitor.table(self.name.definition())
     }
 
     fn apply(
@@ -146,7 +143,7 @@ impl Part for Shards {
         if let Ok(after) = &result
             && *after != self.states.get(command.shard)
         {
-            entry.state.open_table(self.definition())?.insert(command.shard, encode(after).as_slice())?;
+            self.name.open(entry.state)?.insert(command.shard, encode(after).as_slice())?;
             self.states.0.insert(command.shard, *after);
             changes.extend((after.phase == ShardPhase::Serving).then_some(command.shard));
         }

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
-use std::marker::PhantomData;
 use std::ops::Bound;
 use std::sync::Arc;
 
@@ -22,7 +21,7 @@ use crate::messages::Messages;
 use crate::messages::quotas::{FIRST_RECIPIENT_KIND, QUOTA_SHARD};
 use crate::part::Part;
 use crate::support::Support;
-use crate::tables::read_table;
+use crate::tables::TableName;
 use crate::webhooks::Webhooks;
 
 /// The maximum number of rows in a batch.
@@ -147,9 +146,7 @@ pub(crate) trait RawTable: Send + Sync {
     fn set(&self, state: &WriteTransaction, key: &[u8], value: Option<&[u8]>) -> Result<(), FatalError>;
 }
 
-struct TypedTable<K, V>(String, PhantomData<fn() -> (K, V)>);
-
-impl<K: Key + 'static, V: Value + 'static> RawTable for TypedTable<K, V> {
+impl<K: Key + 'static, V: Value + 'static> RawTable for TableName<K, V> {
     fn fits(&self, key: &[u8], value: Option<&[u8]>) -> bool {
         K::fixed_width().is_none_or(|width| width == key.len())
             && V::fixed_width().zip(value).is_none_or(|(width, value)| width == value.len())
@@ -161,7 +158,7 @@ impl<K: Key + 'static, V: Value + 'static> RawTable for TypedTable<K, V> {
         after: Option<&[u8]>,
         visit: RowVisitor<'_>,
     ) -> Result<(), FatalError> {
-        let Some(table) = read_table::<K, V>(state, &self.0)? else { return Ok(()) };
+        let Some(table) = self.read(state)? else { return Ok(()) };
         let start = match after {
             Some(key) => Bound::Excluded(K::from_bytes(key)),
             None => Bound::Unbounded,
@@ -177,7 +174,7 @@ impl<K: Key + 'static, V: Value + 'static> RawTable for TypedTable<K, V> {
     }
 
     fn get(&self, state: &WriteTransaction, key: &[u8]) -> Result<Option<Vec<u8>>, FatalError> {
-        let table = state.open_table(TableDefinition::<K, V>::new(&self.0))?;
+        let table = self.open(state)?;
         let Some(row) = table.get(K::from_bytes(key))? else { return Ok(None) };
         let value = row.value();
         let bytes = V::as_bytes(&value).as_ref().to_vec();
@@ -185,7 +182,7 @@ impl<K: Key + 'static, V: Value + 'static> RawTable for TypedTable<K, V> {
     }
 
     fn set(&self, state: &WriteTransaction, key: &[u8], value: Option<&[u8]>) -> Result<(), FatalError> {
-        let mut table = state.open_table(TableDefinition::<K, V>::new(&self.0))?;
+        let mut table = self.open(state)?;
         match value {
             Some(value) => table.insert(K::from_bytes(key), V::from_bytes(value))?,
             None => table.remove(K::from_bytes(key))?,
@@ -206,8 +203,8 @@ impl TableVisitor for ShardTables {
         definition: TableDefinition<'_, K, V>,
     ) -> Result<(), Infallible> {
         let name = definition.name();
-        let short = name.rsplit('/').next().unwrap_or(name);
-        self.0.insert(short.to_owned(), Box::new(TypedTable::<K, V>(name.to_owned(), PhantomData)));
+        let short = name.rsplit('/').next().unwrap_or(name).to_owned();
+        self.0.insert(short, Box::new(TableName::from(definition)));
         Ok(())
     }
 }

@@ -43,7 +43,7 @@ impl Support {
     /// # Errors
     /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
-        if self.names.tables_exist(state)? {
+        if self.names.conversations.exists(state)? {
             Tables::open(state, &self.names)?.shards()
         } else {
             Ok(BTreeSet::new())

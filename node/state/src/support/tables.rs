@@ -1,28 +1,18 @@
 //! The tables of the support part.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `support_conversations` | conversation id | [`Conversation`] |
-//! | `support_lines` | conversation id, message number | [`SupportMessage`] |
-//! | `support_queue` | status, time, conversation id | none; indexes conversations by status and the time they entered it |
-//! | `support_people` | shard, account id or e-mail address hash, conversation id | none; indexes conversations by requester |
-//! | `support_letters` | shard, conversation id, message number | none; the messages that still need an e-mail |
-//!
-//! All table names are prefixed with the group's namespace. Values are checksummed records. The tables are
-//! created with the first conversation. A group below feature level 5 therefore has none, so older nodes can
-//! still install its snapshots.
+//! The tables are created with the first conversation. A group below feature level 5 therefore has none, so older
+//! nodes can still install its snapshots.
 
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, ConversationId, FatalError, TableVisitor};
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
+use marquee_ledger::{AccountId, ConversationId, FatalError};
+use redb::{ReadTransaction, ReadableTable};
 
 use super::entity::{Author, Conversation, ConversationStatus, SupportMessage};
 use crate::shards::ShardStates;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
-type RecordBytes = &'static [u8];
 /// The key of the message table: conversation id, message number.
 type MessageKey = (u128, u16);
 /// The key of the status index: status, time of entering it, conversation id.
@@ -35,63 +25,22 @@ type PendingEmailKey = (u32, u128, u16);
 /// A cursor in a status queue: the time the conversation entered the status, and its id.
 pub type QueueCursor = (u64, ConversationId);
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct TableNames {
-    conversations: String,
-    lines: String,
-    queue: String,
-    people: String,
-    letters: String,
+tables! {
+    TableNames, Tables;
+
+    /// Conversation id → [`Conversation`].
+    conversations: "support_conversations", u128 => RecordBytes;
+    /// Conversation id, message number → [`SupportMessage`].
+    lines: "support_lines", MessageKey => RecordBytes;
+    /// Status, time, conversation id. Indexes conversations by status and the time they entered it.
+    queue: "support_queue", QueueKey => ();
+    /// Shard, account id or e-mail address hash, conversation id. Indexes conversations by requester.
+    people: "support_people", RequesterIndexKey => ();
+    /// Shard, conversation id, message number. The messages that still need an e-mail.
+    letters: "support_letters", PendingEmailKey => ();
 }
 
-impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/support_{table}");
-        Self {
-            conversations: name("conversations"),
-            lines: name("lines"),
-            queue: name("queue"),
-            people: name("people"),
-            letters: name("letters"),
-        }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<u128, RecordBytes>(TableDefinition::new(&self.conversations))?;
-        visitor.table::<MessageKey, RecordBytes>(TableDefinition::new(&self.lines))?;
-        visitor.table::<QueueKey, ()>(TableDefinition::new(&self.queue))?;
-        visitor.table::<RequesterIndexKey, ()>(TableDefinition::new(&self.people))?;
-        visitor.table::<PendingEmailKey, ()>(TableDefinition::new(&self.letters))
-    }
-
-    /// Returns whether the tables have been created.
-    pub(super) fn tables_exist(&self, state: &WriteTransaction) -> Result<bool, FatalError> {
-        Ok(state.list_tables()?.any(|table| table.name() == self.conversations))
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    conversations: Table<'t, u128, RecordBytes>,
-    lines: Table<'t, MessageKey, RecordBytes>,
-    queue: Table<'t, QueueKey, ()>,
-    people: Table<'t, RequesterIndexKey, ()>,
-    letters: Table<'t, PendingEmailKey, ()>,
-}
-
-impl<'t> Tables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            conversations: state.open_table(TableDefinition::new(&names.conversations))?,
-            lines: state.open_table(TableDefinition::new(&names.lines))?,
-            queue: state.open_table(TableDefinition::new(&names.queue))?,
-            people: state.open_table(TableDefinition::new(&names.people))?,
-            letters: state.open_table(TableDefinition::new(&names.letters))?,
-        })
-    }
-
+impl Tables<'_> {
     pub(super) fn conversation(&self, id: ConversationId) -> Result<Option<Conversation>, FatalError> {
         self.conversations.get(id.0)?.map(|record| decode(record.value())).transpose()
     }
@@ -221,7 +170,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn conversation(&self, id: ConversationId) -> Result<Option<Conversation>, FatalError> {
-        let Some(all) = read_table::<u128, RecordBytes>(self.state, &self.names.conversations)? else {
+        let Some(all) = self.names.conversations.read(self.state)? else {
             return Ok(None);
         };
         all.get(id.0)?.map(|record| decode(record.value())).transpose()
@@ -232,7 +181,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn conversation_messages(&self, id: ConversationId) -> Result<Vec<SupportMessage>, FatalError> {
-        let Some(lines) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.lines)? else {
+        let Some(lines) = self.names.lines.read(self.state)? else {
             return Ok(Vec::new());
         };
         lines.range((id.0, 0)..=(id.0, u16::MAX))?.map(|row| decode(row?.1.value())).collect()
@@ -247,7 +196,7 @@ impl<'t> Snapshot<'t> {
         id: ConversationId,
         number: u16,
     ) -> Result<Option<SupportMessage>, FatalError> {
-        let Some(lines) = read_table::<MessageKey, RecordBytes>(self.state, &self.names.lines)? else {
+        let Some(lines) = self.names.lines.read(self.state)? else {
             return Ok(None);
         };
         lines.get((id.0, number))?.map(|record| decode(record.value())).transpose()
@@ -259,7 +208,7 @@ impl<'t> Snapshot<'t> {
     /// Fails on a storage error.
     pub fn requester_keys(&self) -> Result<BTreeSet<(u32, u128)>, FatalError> {
         let mut keys = BTreeSet::new();
-        if let Some(people) = read_table::<RequesterIndexKey, ()>(self.state, &self.names.people)? {
+        if let Some(people) = self.names.people.read(self.state)? {
             for row in people.iter()? {
                 let (shard, person, _conversation) = row?.0.value();
                 keys.insert((shard, person));
@@ -278,7 +227,7 @@ impl<'t> Snapshot<'t> {
         before: Option<ConversationId>,
         limit: usize,
     ) -> Result<Vec<Conversation>, FatalError> {
-        let Some(people) = read_table::<RequesterIndexKey, ()>(self.state, &self.names.people)? else {
+        let Some(people) = self.names.people.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (shard, end) = (account.partition(), before.map_or(u128::MAX, |before| before.0));
@@ -299,7 +248,7 @@ impl<'t> Snapshot<'t> {
         after: Option<QueueCursor>,
         limit: usize,
     ) -> Result<Vec<Conversation>, FatalError> {
-        let Some(queue) = read_table::<QueueKey, ()>(self.state, &self.names.queue)? else {
+        let Some(queue) = self.names.queue.read(self.state)? else {
             return Ok(Vec::new());
         };
         let rank = state.key_byte();
@@ -324,7 +273,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn pending_emails(&self, limit: usize) -> Result<Vec<(Conversation, u16)>, FatalError> {
-        let Some(letters) = read_table::<PendingEmailKey, ()>(self.state, &self.names.letters)? else {
+        let Some(letters) = self.names.letters.read(self.state)? else {
             return Ok(Vec::new());
         };
         let mut due = Vec::new();

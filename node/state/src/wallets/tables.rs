@@ -1,59 +1,30 @@
 //! The tables of the wallets part.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `wallets_registrations` | performance id, pass id, device (empty for Google) | [`Registration`] |
-//! | `wallets_devices` | Apple device, pass id | the registration's revision |
-//!
-//! All table names are prefixed with the group's namespace. The tables are created with the first command. A
-//! group below feature level 7 therefore has none, so older nodes can still install its snapshots.
+//! The tables are created with the first command. A group below feature level 7 therefore has none, so older nodes
+//! can still install its snapshots.
 
 use std::ops::Bound;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{FatalError, PerformanceId, TableVisitor};
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction};
+use marquee_ledger::{FatalError, PerformanceId};
+use redb::{ReadTransaction, ReadableTable};
 
 use super::entity::{Device, Registration, RegistrationKey};
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
-type RecordBytes = &'static [u8];
 type PerformanceIndexKey = (u128, &'static str, &'static str);
 type DeviceIndexKey = (&'static str, &'static str);
 
-pub(super) struct TableNames {
-    registrations: String,
-    devices: String,
+tables! {
+    TableNames, Tables;
+
+    /// Performance id, pass id, device (empty for Google) → [`Registration`].
+    registrations: "wallets_registrations", PerformanceIndexKey => RecordBytes;
+    /// Apple device, pass id → the registration's revision.
+    devices: "wallets_devices", DeviceIndexKey => u64;
 }
 
-impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        Self {
-            registrations: format!("{namespace}/wallets_registrations"),
-            devices: format!("{namespace}/wallets_devices"),
-        }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<PerformanceIndexKey, RecordBytes>(TableDefinition::new(&self.registrations))?;
-        visitor.table::<DeviceIndexKey, u64>(TableDefinition::new(&self.devices))
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    registrations: Table<'t, PerformanceIndexKey, RecordBytes>,
-    devices: Table<'t, DeviceIndexKey, u64>,
-}
-
-impl<'t> Tables<'t> {
-    pub(super) fn open(state: &'t WriteTransaction, names: &TableNames) -> Result<Self, FatalError> {
-        Ok(Self {
-            registrations: state.open_table(TableDefinition::new(&names.registrations))?,
-            devices: state.open_table(TableDefinition::new(&names.devices))?,
-        })
-    }
-
+impl Tables<'_> {
     pub(super) fn get(&self, key: &RegistrationKey) -> Result<Option<Registration>, FatalError> {
         let (performance, pass, device) = key_columns(key);
         self.registrations
@@ -103,9 +74,7 @@ impl<'s> Snapshot<'s> {
     /// Returns the performances that have registrations, using one lookup per performance.
     pub fn performances(&self) -> Result<Vec<PerformanceId>, FatalError> {
         let mut found = Vec::new();
-        let Some(table) =
-            read_table::<PerformanceIndexKey, RecordBytes>(self.state, &self.names.registrations)?
-        else {
+        let Some(table) = self.names.registrations.read(self.state)? else {
             return Ok(found);
         };
         let mut before = u128::MAX;
@@ -123,9 +92,7 @@ impl<'s> Snapshot<'s> {
         after: Option<&RegistrationKey>,
         limit: usize,
     ) -> Result<Vec<Registration>, FatalError> {
-        let Some(table) =
-            read_table::<PerformanceIndexKey, RecordBytes>(self.state, &self.names.registrations)?
-        else {
+        let Some(table) = self.names.registrations.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (_performance, pass, device) = after.map(key_columns).unwrap_or_default();
@@ -136,7 +103,7 @@ impl<'s> Snapshot<'s> {
 
     /// Returns the id and revision of each pass on an Apple device.
     pub fn passes_on_device(&self, device: &str) -> Result<Vec<(String, u64)>, FatalError> {
-        let Some(table) = read_table::<DeviceIndexKey, u64>(self.state, &self.names.devices)? else {
+        let Some(table) = self.names.devices.read(self.state)? else {
             return Ok(Vec::new());
         };
         let next = format!("{device}\0");

@@ -47,7 +47,7 @@ impl Webhooks {
     /// # Errors
     /// Fails on a storage error.
     pub fn shards(&self, state: &WriteTransaction) -> Result<BTreeSet<u32>, FatalError> {
-        if self.names.tables_exist(state)? {
+        if self.names.endpoints.exists(state)? {
             Tables::open(state, &self.names, Level::FIRST)?.shards()
         } else {
             Ok(BTreeSet::new())

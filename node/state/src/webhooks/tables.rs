@@ -1,31 +1,19 @@
 //! The tables of the webhooks part.
 //!
-//! | table | key | value |
-//! |---|---|---|
-//! | `webhooks_endpoints` | shard, account id, endpoint id | [`Endpoint`] |
-//! | `webhooks_extensions` | shard, account id, endpoint id | [`EndpointExtension`]; from feature level 13 on |
-//! | `webhooks_deliveries` | endpoint id, delivery id | [`Delivery`] |
-//! | `webhooks_waiting` | endpoint id, due time, delivery id | account id; the delivery queue |
-//! | `webhooks_log` | endpoint id, creation time, delivery id | none; each endpoint's delivery log |
-//! | `webhooks_ages` | creation time, endpoint id, delivery id | none; indexes all deliveries by age, for expiry |
-//!
-//! All table names are prefixed with the group's namespace. Values are checksummed records. The tables are
-//! created with the first endpoint. A group below feature level 6 therefore has none, so older nodes can
-//! still install its snapshots.
+//! The tables are created with the first endpoint. A group below feature level 6 therefore has none, so older nodes
+//! can still install its snapshots.
 
 use std::collections::BTreeSet;
 
 use marquee_ledger::record::{decode, encode};
-use marquee_ledger::{AccountId, FatalError, Level, TableVisitor};
-use redb::{ReadTransaction, ReadableTable, Table, TableDefinition, TableHandle, WriteTransaction};
+use marquee_ledger::{AccountId, FatalError, Level};
+use redb::{ReadTransaction, ReadableTable};
 
 use super::entity::{Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus};
 use super::extended::EndpointExtension;
-use crate::levels;
 use crate::shards::ShardStates;
-use crate::tables::read_table;
+use crate::tables::{RecordBytes, tables};
 
-type RecordBytes = &'static [u8];
 /// The key of the endpoint table: shard, account id, endpoint id.
 type EndpointKey = (u32, u128, u128);
 /// The key of the delivery table: endpoint id, delivery id.
@@ -38,75 +26,24 @@ type AgeIndexKey = (u64, u128, u128);
 /// A cursor in an endpoint's delivery log: a delivery's creation time and id.
 pub type DeliveryCursor = (u64, DeliveryId);
 
-/// The table names for one group.
-#[derive(Debug, Clone)]
-pub(super) struct TableNames {
-    endpoints: String,
-    extensions: String,
-    deliveries: String,
-    waiting: String,
-    log: String,
-    ages: String,
+tables! {
+    TableNames, Tables(Level);
+
+    /// Shard, account id, endpoint id → [`Endpoint`].
+    endpoints: "webhooks_endpoints", EndpointKey => RecordBytes;
+    /// Endpoint id, delivery id → [`Delivery`].
+    deliveries: "webhooks_deliveries", DeliveryKey => RecordBytes;
+    /// Endpoint id, due time, delivery id → account id; the delivery queue.
+    waiting: "webhooks_waiting", EndpointTimeKey => u128;
+    /// Endpoint id, creation time, delivery id. Each endpoint's delivery log.
+    log: "webhooks_log", EndpointTimeKey => ();
+    /// Creation time, endpoint id, delivery id. Indexes all deliveries by age, for expiry.
+    ages: "webhooks_ages", AgeIndexKey => ();
+    /// Shard, account id, endpoint id → [`EndpointExtension`].
+    extensions: "webhooks_extensions", EndpointKey => RecordBytes, since EXTENSIONS;
 }
 
-impl TableNames {
-    pub(super) fn new(namespace: &str) -> Self {
-        let name = |table: &str| format!("{namespace}/webhooks_{table}");
-        Self {
-            endpoints: name("endpoints"),
-            extensions: name("extensions"),
-            deliveries: name("deliveries"),
-            waiting: name("waiting"),
-            log: name("log"),
-            ages: name("ages"),
-        }
-    }
-
-    pub(super) fn visit_tables<V: TableVisitor>(&self, visitor: &mut V) -> Result<(), V::Error> {
-        visitor.table::<EndpointKey, RecordBytes>(TableDefinition::new(&self.endpoints))?;
-        visitor.table::<DeliveryKey, RecordBytes>(TableDefinition::new(&self.deliveries))?;
-        visitor.table::<EndpointTimeKey, u128>(TableDefinition::new(&self.waiting))?;
-        visitor.table::<EndpointTimeKey, ()>(TableDefinition::new(&self.log))?;
-        visitor.table::<AgeIndexKey, ()>(TableDefinition::new(&self.ages))?;
-        visitor.table::<EndpointKey, RecordBytes>(TableDefinition::new(&self.extensions))
-    }
-
-    /// Returns whether the tables have been created.
-    pub(super) fn tables_exist(&self, state: &WriteTransaction) -> Result<bool, FatalError> {
-        Ok(state.list_tables()?.any(|table| table.name() == self.endpoints))
-    }
-}
-
-/// The tables, open for writing.
-pub(super) struct Tables<'t> {
-    endpoints: Table<'t, EndpointKey, RecordBytes>,
-    /// `None` below feature level 13.
-    extensions: Option<Table<'t, EndpointKey, RecordBytes>>,
-    deliveries: Table<'t, DeliveryKey, RecordBytes>,
-    waiting: Table<'t, EndpointTimeKey, u128>,
-    log: Table<'t, EndpointTimeKey, ()>,
-    ages: Table<'t, AgeIndexKey, ()>,
-}
-
-impl<'t> Tables<'t> {
-    /// Opens the tables, creating missing ones.
-    pub(super) fn open(
-        state: &'t WriteTransaction,
-        names: &TableNames,
-        level: Level,
-    ) -> Result<Self, FatalError> {
-        Ok(Self {
-            endpoints: state.open_table(TableDefinition::new(&names.endpoints))?,
-            extensions: (level >= levels::EXTENSIONS)
-                .then(|| state.open_table(TableDefinition::new(&names.extensions)))
-                .transpose()?,
-            deliveries: state.open_table(TableDefinition::new(&names.deliveries))?,
-            waiting: state.open_table(TableDefinition::new(&names.waiting))?,
-            log: state.open_table(TableDefinition::new(&names.log))?,
-            ages: state.open_table(TableDefinition::new(&names.ages))?,
-        })
-    }
-
+impl Tables<'_> {
     pub(super) fn endpoints(&self, account: AccountId) -> Result<Vec<Endpoint>, FatalError> {
         read_endpoints(&self.endpoints, account)
     }
@@ -304,7 +241,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn endpoints(&self, account: AccountId) -> Result<Vec<Endpoint>, FatalError> {
-        let table = read_table::<EndpointKey, RecordBytes>(self.state, &self.names.endpoints)?;
+        let table = self.names.endpoints.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| read_endpoints(&table, account))
     }
 
@@ -313,7 +250,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn endpoint(&self, account: AccountId, id: EndpointId) -> Result<Option<Endpoint>, FatalError> {
-        let Some(table) = read_table::<EndpointKey, RecordBytes>(self.state, &self.names.endpoints)? else {
+        let Some(table) = self.names.endpoints.read(self.state)? else {
             return Ok(None);
         };
         table.get(endpoint_key(account, id))?.map(|record| decode(record.value())).transpose()
@@ -324,7 +261,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn extension(&self, account: AccountId, id: EndpointId) -> Result<EndpointExtension, FatalError> {
-        let Some(table) = read_table::<EndpointKey, RecordBytes>(self.state, &self.names.extensions)? else {
+        let Some(table) = self.names.extensions.read(self.state)? else {
             return Ok(EndpointExtension::default());
         };
         Ok(table
@@ -339,7 +276,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn endpoints_with_pending(&self) -> Result<Vec<(Endpoint, u64)>, FatalError> {
-        let Some(waiting) = read_table::<EndpointTimeKey, u128>(self.state, &self.names.waiting)? else {
+        let Some(waiting) = self.names.waiting.read(self.state)? else {
             return Ok(Vec::new());
         };
         let shards = ShardStates::read(self.state, &self.namespace)?;
@@ -370,7 +307,7 @@ impl<'t> Snapshot<'t> {
         now_ms: u64,
         limit: usize,
     ) -> Result<(Vec<Delivery>, Option<u64>), FatalError> {
-        let Some(waiting) = read_table::<EndpointTimeKey, u128>(self.state, &self.names.waiting)? else {
+        let Some(waiting) = self.names.waiting.read(self.state)? else {
             return Ok((Vec::new(), None));
         };
         let mut due = Vec::new();
@@ -389,7 +326,7 @@ impl<'t> Snapshot<'t> {
     /// # Errors
     /// Fails on a storage error.
     pub fn delivery(&self, endpoint: EndpointId, id: DeliveryId) -> Result<Option<Delivery>, FatalError> {
-        let Some(table) = read_table::<DeliveryKey, RecordBytes>(self.state, &self.names.deliveries)? else {
+        let Some(table) = self.names.deliveries.read(self.state)? else {
             return Ok(None);
         };
         table.get((endpoint.0, id.0))?.map(|record| decode(record.value())).transpose()
@@ -405,7 +342,7 @@ impl<'t> Snapshot<'t> {
         before: Option<DeliveryCursor>,
         limit: usize,
     ) -> Result<Vec<Delivery>, FatalError> {
-        let Some(log) = read_table::<EndpointTimeKey, ()>(self.state, &self.names.log)? else {
+        let Some(log) = self.names.log.read(self.state)? else {
             return Ok(Vec::new());
         };
         let (told_ms, id) = before.unwrap_or((u64::MAX, DeliveryId(u128::MAX)));
