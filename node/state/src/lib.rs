@@ -11,6 +11,7 @@
 //! on the settings, clock, random numbers or software version of the node that applies it.
 
 pub mod accounts;
+mod apply_error;
 pub mod audit;
 pub mod backup;
 pub mod catalog;

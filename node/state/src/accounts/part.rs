@@ -22,6 +22,7 @@ use super::revocations::{Revocations, SessionRoles};
 use super::roles::Roles;
 use super::tables::{TableNames, Tables};
 use super::tokens::SessionId;
+use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::levels;
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
@@ -98,11 +99,7 @@ impl Part for Accounts {
         }
         let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, level: entry.level, changes };
         step.sweep_expired_sessions()?;
-        match step.apply(command) {
-            Ok(outcome) => Ok(Ok(outcome)),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
-            Err(ApplyError::Broken(broken)) => Err(broken),
-        }
+        split_refusal(step.apply(command))
     }
 
     fn partition(command: &Command) -> Partition {
@@ -127,23 +124,9 @@ impl Part for Accounts {
     }
 }
 
-/// The reason why a command was aborted.
-enum ApplyError {
-    Refused(Refusal),
-    Broken(FatalError),
-}
+type ApplyError = apply_error::ApplyError<Refusal>;
 
-impl From<Refusal> for ApplyError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal)
-    }
-}
-
-impl From<FatalError> for ApplyError {
-    fn from(broken: FatalError) -> Self {
-        Self::Broken(broken)
-    }
-}
+impl PartRefusal for Refusal {}
 
 /// The context for applying one command. Every method validates before it writes, and never refuses after its
 /// first write.

@@ -37,6 +37,7 @@ use super::publication::{DraftState, PreviewKey};
 use super::seat_map::{SeatMap, to_ledger_layout};
 use super::tables::{EntityKind, Snapshot, TableNames, Tables};
 use super::venue_update::VENUE_UPDATE_BATCH_SIZE;
+use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::levels;
 use crate::machine::{PublicChange, PublicExtensions};
 use crate::part::{EntryContext, Part};
@@ -244,11 +245,7 @@ impl Catalog {
         }
         drop(step);
         self.end_times.apply_changes(&changes[first_change..]);
-        match result {
-            Ok(outcome) => Ok(Ok(outcome)),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
-            Err(ApplyError::Broken(broken)) => Err(broken),
-        }
+        split_refusal(result)
     }
 
     pub(crate) fn skip_change_stamps(
@@ -338,23 +335,9 @@ impl Part for Catalog {
     }
 }
 
-/// The reason why an action was aborted.
-enum ApplyError {
-    Refused(Refusal),
-    Broken(FatalError),
-}
+type ApplyError = apply_error::ApplyError<Refusal>;
 
-impl From<Refusal> for ApplyError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal)
-    }
-}
-
-impl From<FatalError> for ApplyError {
-    fn from(broken: FatalError) -> Self {
-        Self::Broken(broken)
-    }
-}
+impl PartRefusal for Refusal {}
 
 /// The context for applying one command. Every method validates first, then calls the ledger, and writes
 /// last. It never refuses after its first write.

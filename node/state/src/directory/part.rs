@@ -23,6 +23,7 @@ use super::entity::{
     NodeDescription, NodeRecord, NodeStatus, Placement, ShardMap, TokenHash,
 };
 use super::tables::{Snapshot, TableNames, Tables};
+use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::levels;
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
@@ -104,11 +105,7 @@ impl Part for Directory {
         let EntryContext { state, at, level, residents, .. } = *entry;
         let tables = Tables::open(state, &self.names)?;
         let mut step = ApplyContext { tables, now_ms: at.now_ms, level, residents, changes };
-        match step.apply(command) {
-            Ok(outcome) => Ok(Ok(outcome)),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
-            Err(ApplyError::Broken(broken)) => Err(broken),
-        }
+        split_refusal(step.apply(command))
     }
 
     fn partition(_command: &Command) -> Partition {
@@ -136,23 +133,9 @@ impl Part for Directory {
     }
 }
 
-/// The reason why a command was aborted.
-enum ApplyError {
-    Refused(Refusal),
-    Broken(FatalError),
-}
+type ApplyError = apply_error::ApplyError<Refusal>;
 
-impl From<Refusal> for ApplyError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal)
-    }
-}
-
-impl From<FatalError> for ApplyError {
-    fn from(broken: FatalError) -> Self {
-        Self::Broken(broken)
-    }
-}
+impl PartRefusal for Refusal {}
 
 /// The context for applying one command. Every method validates before it writes, and never refuses after its
 /// first write.

@@ -19,6 +19,7 @@ use super::extension::OrganizationExtension;
 use super::permissions::{MemberRole, Permission};
 use super::tables::{Snapshot, TableNames, Tables};
 use crate::accounts::EmailAddress;
+use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::catalog;
 use crate::directory::TokenHash;
 use crate::levels;
@@ -55,11 +56,8 @@ impl Organizations {
         command: &ExtendedCommand,
         changes: &mut Vec<Arc<Organization>>,
     ) -> Result<ExtendedResult, FatalError> {
-        match self.context(entry, changes)?.apply_extended(command) {
-            Ok(result) => Ok(result),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(ExtendedRefusal::Base(refusal))),
-            Err(ApplyError::Fatal(error)) => Err(error),
-        }
+        let result = split_refusal(self.context(entry, changes)?.apply_extended(command))?;
+        Ok(result.map_err(ExtendedRefusal::Base).flatten())
     }
 
     fn context<'t, 'c>(
@@ -102,11 +100,7 @@ impl Part for Organizations {
         changes: &mut Vec<Self::Change>,
     ) -> Result<CommandResult<Self>, FatalError> {
         let mut context = self.context(entry, changes)?;
-        match context.apply(command) {
-            Ok(()) => Ok(Ok(context.outcome)),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
-            Err(ApplyError::Fatal(error)) => Err(error),
-        }
+        split_refusal(context.apply(command).map(|()| context.outcome))
     }
 
     fn partition(_command: &Command) -> Partition {
@@ -138,13 +132,9 @@ fn public_change(record: Arc<Organization>) -> PublicChange {
     PublicChange::Catalog(catalog::Change::Organization(record))
 }
 
-#[derive(Debug, thiserror::Error)]
-enum ApplyError {
-    #[error(transparent)]
-    Refused(#[from] Refusal),
-    #[error(transparent)]
-    Fatal(#[from] FatalError),
-}
+type ApplyError = apply_error::ApplyError<Refusal>;
+
+impl PartRefusal for Refusal {}
 
 struct ApplyContext<'t, 'c> {
     tables: Tables<'t>,

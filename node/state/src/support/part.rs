@@ -13,6 +13,7 @@ use super::entity::{
     TEXT_CHARS_MAX,
 };
 use super::tables::{TableNames, Tables};
+use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::levels;
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
@@ -151,31 +152,9 @@ impl Part for Support {
     }
 }
 
-/// The reason why a command was aborted.
-enum ApplyError {
-    Refused(Refusal),
-    Broken(FatalError),
-}
+type ApplyError = apply_error::ApplyError<Refusal>;
 
-impl From<Refusal> for ApplyError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal)
-    }
-}
-
-impl<E: Into<FatalError>> From<E> for ApplyError {
-    fn from(error: E) -> Self {
-        Self::Broken(error.into())
-    }
-}
-
-fn split_refusal(answer: Result<Outcome, ApplyError>) -> Result<Result<Outcome, Refusal>, FatalError> {
-    match answer {
-        Ok(outcome) => Ok(Ok(outcome)),
-        Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
-        Err(ApplyError::Broken(broken)) => Err(broken),
-    }
-}
+impl PartRefusal for Refusal {}
 
 struct ApplyContext<'s> {
     tables: Tables<'s>,

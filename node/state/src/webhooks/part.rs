@@ -17,6 +17,7 @@ use super::entity::{
 use super::event_types::ExtendedEventType;
 use super::extended::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 use super::tables::{DeliveryCursor, TableNames, Tables};
+use crate::apply_error::{self, PartRefusal, split_refusal};
 use crate::machine::PublicChange;
 use crate::part::{EntryContext, Part};
 use crate::partition::Partition;
@@ -62,11 +63,8 @@ impl Webhooks {
     ) -> Result<ExtendedResult, FatalError> {
         let tables = Tables::open(entry.state, &self.names, entry.level)?;
         let mut context = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
-        match context.apply_extended(command) {
-            Ok(result) => Ok(result),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(ExtendedRefusal::Base(refusal))),
-            Err(ApplyError::Broken(broken)) => Err(broken),
-        }
+        let result = split_refusal(context.apply_extended(command))?;
+        Ok(result.map_err(ExtendedRefusal::Base).flatten())
     }
 }
 
@@ -93,11 +91,7 @@ impl Part for Webhooks {
     ) -> Result<Result<Outcome, Refusal>, FatalError> {
         let tables = Tables::open(entry.state, &self.names, entry.level)?;
         let mut step = ApplyContext { tables, now_ms: entry.at.now_ms, changes };
-        match step.apply_command(command) {
-            Ok(outcome) => Ok(Ok(outcome)),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(refusal)),
-            Err(ApplyError::Broken(broken)) => Err(broken),
-        }
+        split_refusal(step.apply_command(command))
     }
 
     fn partition(command: &Command) -> Partition {
@@ -117,23 +111,9 @@ impl Part for Webhooks {
     }
 }
 
-/// The reason why a command was aborted.
-enum ApplyError {
-    Refused(Refusal),
-    Broken(FatalError),
-}
+type ApplyError = apply_error::ApplyError<Refusal>;
 
-impl From<Refusal> for ApplyError {
-    fn from(refusal: Refusal) -> Self {
-        Self::Refused(refusal)
-    }
-}
-
-impl<E: Into<FatalError>> From<E> for ApplyError {
-    fn from(error: E) -> Self {
-        Self::Broken(error.into())
-    }
-}
+impl PartRefusal for Refusal {}
 
 struct ApplyContext<'s> {
     tables: Tables<'s>,

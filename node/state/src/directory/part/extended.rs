@@ -6,6 +6,7 @@ use bytes::Bytes;
 use marquee_ledger::FatalError;
 
 use super::{ApplyContext, ApplyError, Directory};
+use crate::apply_error::split_refusal;
 use crate::directory::tables::Tables;
 use crate::directory::{
     Change, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, NamedRecord, Outcome,
@@ -22,11 +23,8 @@ impl Directory {
         let EntryContext { state, at, level, residents, .. } = *entry;
         let tables = Tables::open(state, &self.names)?;
         let mut context = ApplyContext { tables, now_ms: at.now_ms, level, residents, changes };
-        match context.apply_extended(command) {
-            Ok(result) => Ok(result),
-            Err(ApplyError::Refused(refusal)) => Ok(Err(ExtendedRefusal::Base(refusal))),
-            Err(ApplyError::Broken(broken)) => Err(broken),
-        }
+        let result = split_refusal(context.apply_extended(command))?;
+        Ok(result.map_err(ExtendedRefusal::Base).flatten())
     }
 }
 
