@@ -15,9 +15,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::book_sums::BookSums;
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::{AccountingPeriod, JournalSelection, PeriodClosing, SellerClosing};
-use marquee_ledger::{
-    AccountId, ExtendedCommand, ExtendedRefusal, OrganizationId, Refusal, RequestKey, VenueId, levels,
-};
+use marquee_ledger::{AccountId, ExtendedCommand, OrganizationId, Refusal, RequestKey, VenueId, levels};
 use marquee_state::organizations::Grant;
 use marquee_state::partition::Partition;
 
@@ -372,11 +370,7 @@ pub(crate) async fn close_seller_period(
     // A repeated request may have found a later entry than the original one.
     let query = PeriodsQuery { venue: venue.partition(), last_entry: closing.period.last_entry, limit: 1 };
     let command = ExtendedCommand::CloseSellerPeriod(Box::new(closing));
-    let outcome = match replica.submit_extended(key, command).await?.result {
-        Ok(outcome) => outcome,
-        Err(ExtendedRefusal::Base(refusal)) => return Err(refusal.into()),
-        Err(refusal) => return Err(Refusal::Invalid(refusal.to_string()).into()),
-    };
+    let outcome = replica.submit_extended(key, command).await?.result?;
     read_periods(replica, query, guest).await?.pop().ok_or_else(|| unexpected_outcome(&outcome))
 }
 

@@ -11,9 +11,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::commerce::{
     Initiator, StatementCommand, StatementEntry, StatementItem, StatementItemKind, StatementRefusal,
 };
-use marquee_ledger::{
-    Currency, ExtendedCommand, ExtendedRefusal, Money, OrganizationId, RequestKey, VenueId,
-};
+use marquee_ledger::{Currency, ExtendedCommand, Money, OrganizationId, RequestKey, VenueId};
 use marquee_state::organizations::{Authority, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::sanitize::normalize_text;
@@ -24,7 +22,7 @@ use utoipa::ToSchema;
 use crate::accounting::{Books, QUERY_TIMEOUT, VenueBooks, selling_venues};
 use crate::report_params::{ReportPeriod, non_empty_param, time_of_days};
 use crate::settlement::{local_date, open_books, select_period};
-use crate::{Problem, RequestContext, kinds};
+use crate::{Problem, RequestContext};
 
 /// One amount from the statement of a bank, gateway or reseller.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -276,7 +274,7 @@ pub async fn reverse_entry(
     let selection = StatementSelection::Reference(seller, normalize_text(&form.reference));
     // An entry's items never change, so the check still holds when the command is applied.
     let entry = read_page(context, &venue, organization, selection).await?.entries.pop();
-    let entry = entry.ok_or_else(|| to_problem(StatementRefusal::UnknownReference))?;
+    let entry = entry.ok_or(StatementRefusal::UnknownReference)?;
     check_entry(&grant, &venue, &entry)?;
     let (detail, day) =
         (describe("reversed", &venue, &entry.items), local_date(entry.value_at_ms, &venue.zone));
@@ -336,31 +334,8 @@ async fn submit(
     key: Option<RequestKey>,
     command: StatementCommand,
 ) -> Result<(), Problem> {
-    match context.replica().submit_extended(key, ExtendedCommand::Statement(Box::new(command))).await?.result
-    {
-        Ok(_) => Ok(()),
-        Err(ExtendedRefusal::Statement(refusal)) => Err(to_problem(refusal)),
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        Err(refusal) => Err(Problem::unexpected(&refusal)),
-    }
-}
-
-fn to_problem(refusal: StatementRefusal) -> Problem {
-    match refusal {
-        StatementRefusal::InvalidAmount => {
-            Problem::invalid("/amount", "must not be zero or above 100 trillion minor units")
-        }
-        StatementRefusal::InvalidReference => {
-            Problem::invalid("/reference", "must be one line of 1 to 200 characters")
-        }
-        StatementRefusal::InvalidPayer => {
-            Problem::invalid("/reseller", "must be one line of 1 to 200 characters")
-        }
-        StatementRefusal::InvalidValueDate => Problem::invalid("/value_date", &refusal.to_string()),
-        StatementRefusal::UnknownReference => Problem::not_found("statement entry"),
-        StatementRefusal::ReferenceInUse => Problem::new(kinds::REFERENCE_IN_USE),
-        _ => Problem::unexpected(&refusal),
-    }
+    context.replica().submit_extended(key, ExtendedCommand::Statement(Box::new(command))).await?.result?;
+    Ok(())
 }
 
 fn parse_guest(guest_id: &Option<String>) -> Result<Option<OrganizationId>, Problem> {

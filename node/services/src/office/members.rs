@@ -9,8 +9,7 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::office::member::{ClerkPermissions, Member, MemberCommand, OfficeRole};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome, OfficeRefusal};
 use marquee_ledger::{
-    AccountId, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OfficeId, OrganizationId, Outcome, Refusal,
-    RequestKey,
+    AccountId, ExtendedCommand, ExtendedOutcome, OfficeId, OrganizationId, Outcome, Refusal, RequestKey,
 };
 use marquee_state::organizations::{Permission, Resource};
 
@@ -66,12 +65,11 @@ pub async fn enroll(
     let can_sell = !matches!(duty, OfficeRole::Scanner { .. });
     let command = MemberCommand::Enrol { name, duty, invitation: invitation.map(hash_secret), permissions };
     let command = ExtendedCommand::WithCreator { office, command, creator, team_version };
-    let outcome = match replica.submit_extended(key, command).await?.result {
-        Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) => *outcome,
-        Err(ExtendedRefusal::Base(refusal)) => return Err(refusal.into()),
-        other => return Err(unexpected_outcome(&other).into()),
+    let result = replica.submit_extended(key, command).await?.result?;
+    let ExtendedOutcome::Base(Outcome::Office(outcome)) = result else {
+        return Err(unexpected_outcome(&result).into());
     };
-    let OfficeOutcome::Member(number) = outcome else { return Err(unexpected_outcome(&outcome).into()) };
+    let OfficeOutcome::Member(number) = *outcome else { return Err(unexpected_outcome(&outcome).into()) };
     note_change(Some(host), format!("{detail} number={number}"));
     if can_sell {
         member_notices::notify_owners(context.node(), host, office, number).await;

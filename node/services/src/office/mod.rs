@@ -36,8 +36,7 @@ use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{
-    Command, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, FatalError, OfficeId, Outcome, Refusal,
-    Request, RequestKey,
+    Command, ExtendedCommand, ExtendedOutcome, FatalError, OfficeId, Outcome, Request, RequestKey,
 };
 use marquee_replication::Level;
 use marquee_state::levels;
@@ -77,14 +76,9 @@ async fn submit_with_contact(
         replica.submit_ledger(Request { key, command }).await?.result?
     } else {
         let command = ExtendedCommand::WithContact { command: Box::new(command), contact };
-        match Box::pin(replica.submit_extended(key, command)).await?.result {
-            Ok(ExtendedOutcome::Base(outcome)) => outcome,
-            Err(ExtendedRefusal::Base(refusal)) => return Err(refusal.into()),
-            Err(ExtendedRefusal::Contact(invalid)) => {
-                return Err(Refusal::Invalid(invalid.to_string()).into());
-            }
-            other => return Err(unexpected_outcome(&other)),
-        }
+        let result = Box::pin(replica.submit_extended(key, command)).await?.result?;
+        let ExtendedOutcome::Base(outcome) = result else { return Err(unexpected_outcome(&result)) };
+        outcome
     };
     Ok(if let Outcome::Office(outcome) = outcome { Some(*outcome) } else { None })
 }

@@ -10,16 +10,14 @@ use marquee_ledger::office::OfficeOutcome;
 use marquee_ledger::office::phone_orders::{PaymentLinkRequest, PhoneOrder};
 use marquee_ledger::office::till_basket::TillBasket;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
-use marquee_ledger::{
-    ExtendedCommand, ExtendedOutcome, ExtendedRefusal, HoldId, Outcome, PackageId, RenewalId, RequestKey,
-};
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome, HoldId, Outcome, PackageId, RenewalId, RequestKey};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{self, ExtendedDraft, ExtendedSubject};
 
 use super::{read_ledger, till_baskets};
 use crate::messaging::queueing::SHARD_TIMEOUT;
 use crate::quotas::Quotas;
-use crate::selling::{SalesError, packages, unexpected_outcome};
+use crate::selling::{SalesError, packages};
 use crate::{NodeServices, Problem, kinds};
 
 /// Creates or replaces a reservation's payment link, and queues its e-mail.
@@ -150,11 +148,8 @@ async fn issue_link(
         return Err(Problem::new(kinds::NO_PAYMENT_GATEWAY));
     }
     let command = ExtendedCommand::IssuePaymentLink(Box::new(request));
-    match node.replica().submit_extended(key, command).await?.result {
-        Ok(_done) => read_phone_order(node, id),
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        other => Err(unexpected_outcome(&other).into()),
-    }
+    node.replica().submit_extended(key, command).await?.result?;
+    read_phone_order(node, id)
 }
 
 fn read_phone_order(node: &dyn NodeServices, id: HoldId) -> Result<PhoneOrder, Problem> {

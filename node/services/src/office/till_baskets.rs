@@ -10,7 +10,6 @@ use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrderId, Outcome, Perform
 use super::read_ledger;
 use crate::organizations::shares::{lacks_comp_consent, lacks_refund_consent};
 use crate::organizations::suspension::{is_refund_frozen, is_suspended, refuse_unless_retry};
-use crate::selling::baskets::basket_problem;
 use crate::selling::gift_cards::{credit_restriction, explain_used_card};
 use crate::selling::{SalesError, SalesService};
 use crate::{Problem, kinds};
@@ -63,7 +62,7 @@ pub(super) async fn submit(
         .submit_extended(key, ExtendedCommand::TradeAtTill(Box::new(basket)))
         .await?
         .result
-        .map_err(|refusal| explain_used_card(replica, returned, is_void, basket_problem(refusal)))
+        .map_err(|refusal| explain_used_card(replica, returned, is_void, refusal.into()))
 }
 
 fn returned_order(replica: &Replica, basket: &TillBasket) -> Result<Option<OrderId>, Problem> {

@@ -8,7 +8,7 @@ use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::member::{ClerkPermission, ClerkPermissions};
 use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotations, TillCommand};
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, Money, Outcome, RequestKey, TillId};
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome, Money, Outcome, RequestKey, TillId};
 
 use super::terminal::{self, CardResult};
 use super::{has_after_sales_rules, read_ledger, submit_action, submit_with_contact};
@@ -101,16 +101,13 @@ pub async fn submit_settlement(
             .filter(|permission| *permission != ClerkPermission::Refund)
             .collect();
     }
-    let result = replica.submit_extended(key, ExtendedCommand::SettleAtTill(settlement)).await?.result;
-    if let Ok(ExtendedOutcome::Base(Outcome::Office(outcome))) = &result
+    let result = replica.submit_extended(key, ExtendedCommand::SettleAtTill(settlement)).await?.result?;
+    if let ExtendedOutcome::Base(Outcome::Office(outcome)) = &result
         && let OfficeOutcome::Receipt(number) = **outcome
     {
         return Ok(number);
     }
-    match result {
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        other => Err(unexpected_outcome(&other)),
-    }
+    Err(unexpected_outcome(&result))
 }
 
 /// Returns the pending card amount of a receipt in minor units; negative for a refund.

@@ -2,7 +2,7 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_ledger::basket::{BasketOrder, BasketRefusal, MAX_HOLDS, MAX_TICKETS};
-use marquee_ledger::{ExtendedRefusal, HoldId, Order, OrderId, levels};
+use marquee_ledger::{HoldId, Order, OrderId, levels};
 
 use super::SalesService;
 use super::orders::OrderWithReceipt;
@@ -65,43 +65,18 @@ impl SalesService {
             let Some(hold) = self.find_hold(item.hold)? else { continue };
             let seller = seller_id(&self.0.replica.catalog_cache().read(), hold.performance);
             if *basket_seller.get_or_insert(seller) != seller {
-                return Err(basket_problem(ExtendedRefusal::Basket(BasketRefusal::PaidSeparately(
-                    item.hold,
-                ))));
+                return Err(BasketRefusal::PaidSeparately(item.hold).into());
             }
         }
         Ok(())
     }
 }
 
-/// Converts the rejection of a basket. The extension `hold_id` names the hold that caused it.
-pub(crate) fn basket_problem(refusal: ExtendedRefusal) -> Problem {
-    #[allow(clippy::wildcard_enum_match_arm, reason = "the other refusals belong to other commands")]
-    match refusal {
-        ExtendedRefusal::Base(refusal) => refusal.into(),
-        ExtendedRefusal::Package(refusal) => refusal.into(),
-        ExtendedRefusal::Contact(invalid) => invalid.into(),
-        ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal }) => about_hold(refusal.into(), hold),
-        ExtendedRefusal::Basket(BasketRefusal::HoldCount | BasketRefusal::TooManyTickets) => basket_limit(),
-        ExtendedRefusal::Basket(refusal @ BasketRefusal::SoldSeparately(_)) => {
-            Problem::new(kinds::PAID_SEPARATELY).detail(refusal.to_string())
-        }
-        ExtendedRefusal::Basket(BasketRefusal::Duplicate(hold)) => {
-            about_hold(Problem::invalid("/holds", "must list each hold once"), hold)
-        }
-        ExtendedRefusal::Basket(BasketRefusal::PaidSeparately(hold)) => {
-            about_hold(Problem::new(kinds::PAID_SEPARATELY), hold)
-        }
-        ExtendedRefusal::Card { index, reason } => Problem::from(reason).with_extension("index", index),
-        other => Problem::unexpected(&other),
-    }
-}
-
-pub(super) fn about_hold(problem: Problem, hold: HoldId) -> Problem {
+pub(crate) fn about_hold(problem: Problem, hold: HoldId) -> Problem {
     problem.with_extension("hold_id", hold.to_string())
 }
 
-pub(super) fn basket_limit() -> Problem {
+pub(crate) fn basket_limit() -> Problem {
     Problem::new(kinds::BASKET_LIMIT)
         .detail(format!("a purchase has 1 to {MAX_HOLDS} holds and at most {MAX_TICKETS} tickets"))
 }

@@ -14,7 +14,7 @@ use marquee_ledger::{
     Refusal, RequestKey, levels,
 };
 
-use super::baskets::{about_hold, basket_limit, basket_problem};
+use super::baskets::{about_hold, basket_limit};
 use super::documents::has_billing_address;
 use super::unpaid_limit::{ClientNetwork, is_paid};
 use super::{SalesError, SalesService, unexpected_outcome};
@@ -121,7 +121,7 @@ impl SalesService {
             Err(ExtendedRefusal::Basket(BasketRefusal::Hold { hold, refusal: Refusal::UnknownHold })) => {
                 return Err(about_hold(self.missing_hold_refusal(hold, Some(secret), None)?.into(), hold));
             }
-            Err(refusal) => return Err(basket_problem(refusal)),
+            Err(refusal) => return Err(refusal.into()),
         };
         pending.finish(placed.first_order);
         self.0.replica.context().rooms.record_purchase();
@@ -141,11 +141,9 @@ impl SalesService {
     ) -> Result<Outcome, SalesError> {
         let Some(extended) = extended else { return self.submit(key, command).await };
         // Boxed, so that other orders do not carry this future.
-        match Box::pin(self.0.replica.submit_extended(key, *extended)).await?.result {
-            Ok(ExtendedOutcome::Base(outcome)) => Ok(outcome),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-            other => Err(unexpected_outcome(&other)),
-        }
+        let outcome = Box::pin(self.0.replica.submit_extended(key, *extended)).await?.result?;
+        let ExtendedOutcome::Base(outcome) = outcome else { return Err(unexpected_outcome(&outcome)) };
+        Ok(outcome)
     }
 
     /// Checks that the seller of `seats` may sell, and sets the parts of a payment that the node decides: the account,

@@ -18,7 +18,6 @@ use marquee_ledger::packages::{PackageRefusal, RenewalStatus};
 use marquee_state::organizations::{Grant, Permission, Resource};
 use marquee_state::sanitize::normalize_text;
 
-use super::baskets::basket_problem;
 use super::packages::authorize_package;
 use super::use_cases::{ActingAs, authorize_order};
 use crate::office::read_ledger;
@@ -133,7 +132,7 @@ pub async fn correct_contact(
     }
     let mut submissions = submissions.into_iter();
     if let Some(own) = submissions.next() {
-        own.await?.result.map_err(basket_problem)?;
+        own.await?.result?;
     }
     audit_notes::note_organization(Some(customer.grant.organization));
     for failure in join_all(submissions).await.into_iter().filter_map(Result::err) {

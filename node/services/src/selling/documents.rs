@@ -169,8 +169,7 @@ impl SalesService {
         match self.0.replica.submit_extended(key, ExtendedCommand::Invoice(Box::new(request))).await?.result {
             Ok(_done) => Ok(Vec::new()),
             Err(ExtendedRefusal::IncompleteInvoice(missing)) => Ok(missing),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-            Err(other) => Err(Refusal::Invalid(other.to_string()).into()),
+            Err(refusal) => Err(refusal.into()),
         }
     }
 

@@ -3,11 +3,11 @@
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::checkout::HoldResize;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Hold, HoldId, levels};
+use marquee_ledger::{ExtendedCommand, Hold, HoldId, levels};
 use tokio::sync::{RwLock, RwLockReadGuard};
 
 use super::unpaid_limit::{ClientNetwork, CountedRequest, SeatRequest};
-use super::{SalesError, SalesService, unexpected_outcome};
+use super::{SalesError, SalesService};
 
 /// The number of locks that all holds share. A prime spreads the ids evenly.
 pub(super) const SIZE_LOCKS: usize = 61;
@@ -66,8 +66,7 @@ impl SalesService {
             self.0.replica.submit_extended(None, ExtendedCommand::ResizeHold(Box::new(resize))).await;
         let result = match answer.map(|answer| answer.result) {
             Ok(Ok(_held)) => Ok(()),
-            Ok(Err(ExtendedRefusal::Base(refusal))) => Err(SalesError::Refused(refusal)),
-            Ok(Err(other)) => Err(unexpected_outcome(&other)),
+            Ok(Err(refusal)) => Err(SalesError::from(refusal)),
             Err(failure) => Err(SalesError::Failed(failure)),
         };
         if let Some(counted) = &counted {

@@ -4,9 +4,9 @@ use marquee_cluster::replica::Failure;
 use marquee_ledger::commerce::{PurchaseView, RefundCommand};
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, FatalError, Level, Order, RequestKey};
+use marquee_ledger::{ExtendedCommand, FatalError, Level, Order, RequestKey};
 
-use super::{SalesError, SalesService, unexpected_outcome};
+use super::{SalesError, SalesService};
 use crate::office::office_level;
 
 impl SalesService {
@@ -69,10 +69,7 @@ impl SalesService {
         let order = command.order();
         self.0.replica.context().traces.record(order);
         tracing::info!(%order, "canceling or refunding an order on the buyer's behalf");
-        match self.0.replica.submit_extended(key, ExtendedCommand::Refund(Box::new(command))).await?.result {
-            Ok(_outcome) => Ok(()),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-            Err(other) => Err(unexpected_outcome(&other)),
-        }
+        self.0.replica.submit_extended(key, ExtendedCommand::Refund(Box::new(command))).await?.result?;
+        Ok(())
     }
 }

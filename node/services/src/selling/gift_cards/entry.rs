@@ -16,7 +16,6 @@ use marquee_payments::minimum_charge_of;
 use super::own_cards::find_own_card;
 use super::parse_code;
 use crate::office::read_ledger;
-use crate::selling::baskets::basket_problem;
 use crate::selling::code_guesses::Guesser;
 use crate::{Problem, RequestContext, kinds};
 
@@ -61,7 +60,7 @@ pub fn quote_cards(
     read_ledger(context.replica(), |ledger| {
         ledger.quote_cards_at_level(&cards, holds, minimum, now_ms, level)
     })?
-    .map_err(basket_problem)
+    .map_err(Problem::from)
 }
 
 /// Hashes the cards of a payment. A wrong one is only counted: the ledger rejects it, unless the request is a retry.

@@ -266,8 +266,7 @@ impl VenueCards {
         match context.replica().submit_extended(key, ExtendedCommand::Card(Box::new(command))).await?.result {
             Ok(outcome) => Ok(outcome),
             Err(ExtendedRefusal::Card { reason, .. }) => Err(staff_problem(reason, pointer)),
-            Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-            Err(other) => Err(Problem::unexpected(&other)),
+            Err(refusal) => Err(refusal.into()),
         }
     }
 }

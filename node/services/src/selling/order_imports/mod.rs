@@ -19,7 +19,7 @@ use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::imported_orders::{ImportBatch, ImportId, ImportKey, ImportedOrder, RowVerdict};
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal, OrganizationId, PerformanceId};
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome, OrganizationId, PerformanceId};
 use marquee_state::organizations::{Permission, Resource};
 use marquee_state::partition::Partition;
 use tokio::time::Instant;
@@ -314,9 +314,5 @@ async fn charge_recipient(context: &RequestContext, seller: OrganizationId, entr
 
 /// The venue's leader paces these commands.
 async fn submit(replica: &Replica, command: ExtendedCommand) -> Result<ExtendedOutcome, Problem> {
-    match replica.submit_extended(None, command).await?.result {
-        Ok(outcome) => Ok(outcome),
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        Err(refusal) => Err(Problem::new(kinds::IMPORT_CONFLICT).detail(refusal.to_string())),
-    }
+    Ok(replica.submit_extended(None, command).await?.result?)
 }

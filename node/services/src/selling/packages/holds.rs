@@ -6,7 +6,7 @@ use marquee_ledger::command::{HoldRequest, PlacedHold, Secret, Selection};
 use marquee_ledger::packages::{MAX_SERIES_DATES, PackageAction, PackageHoldRequest, PackageRefusal};
 use marquee_ledger::{ExtendedOutcome, ExtendedRefusal, PackageId, PerformanceId, RenewalId, RequestKey};
 
-use super::{basket_problem, command, public_package};
+use super::{command, public_package};
 use crate::selling::SalesError;
 use crate::selling::unpaid_limit::CountedRequest;
 use crate::selling::use_cases::{admit_hold, seat_problem};
@@ -40,7 +40,7 @@ pub async fn hold_package(
     let offer = public_package(context.node(), id).await?;
     let (first, selection) = input.dates.first().cloned().ok_or(PackageRefusal::Incomplete)?;
     if input.dates.len() > MAX_SERIES_DATES {
-        return Err(basket_problem(ExtendedRefusal::Basket(BasketRefusal::HoldCount)));
+        return Err(BasketRefusal::HoldCount.into());
     }
     let mut dates = offer.dates;
     dates.retain(|date| {
@@ -82,7 +82,7 @@ pub async fn hold_package(
         Ok(ExtendedOutcome::PackageHeld(holds)) => holds,
         Ok(other) => return Err(Problem::unexpected(&other)),
         Err(ExtendedRefusal::Base(refusal)) => return Err(seat_problem(selling, first, refusal.into())),
-        Err(other) => return Err(basket_problem(other)),
+        Err(other) => return Err(other.into()),
     };
     context.replica().context().rooms.record_hold();
     for (date, seats) in &counted {

@@ -33,7 +33,6 @@ pub use subscribers::{
 };
 
 use super::SalesService;
-use super::baskets::basket_problem;
 use crate::{NodeServices, Problem, RequestContext, access, kinds};
 
 const LIST_TIMEOUT: Duration = Duration::from_millis(500);
@@ -210,7 +209,7 @@ pub async fn submit(
     id: PackageId,
     action: PackageAction,
 ) -> Result<ExtendedOutcome, Problem> {
-    replica.submit_extended(key, command(id, action)).await?.result.map_err(basket_problem)
+    Ok(replica.submit_extended(key, command(id, action)).await?.result?)
 }
 
 /// Reads a package from its leader without checking any permission.

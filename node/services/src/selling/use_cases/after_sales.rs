@@ -7,7 +7,7 @@ use marquee_ledger::cards::CreditSource;
 use marquee_ledger::command::{BuyerChange, Cancellation, Secret};
 use marquee_ledger::commerce::RefundCommand;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Order, OrderId, RequestKey, TicketId};
+use marquee_ledger::{ExtendedCommand, Order, OrderId, RequestKey, TicketId};
 use marquee_state::levels;
 use marquee_state::organizations::Permission;
 
@@ -280,17 +280,9 @@ pub async fn correct_answers(
     let (reason, by) = (validate_required_reason(reason)?, context.account()?.account);
     let questions = answers.iter().map(|given| given.0.as_str()).collect::<Vec<_>>().join(", ");
     let command = ExtendedCommand::CorrectAnswers(Box::new(AnswerCorrection::new(id, answers, reason, by)));
-    match context.replica().submit_extended(key, command).await?.result {
-        Ok(_done) => {
-            audit_notes::note_change(None, format!("answers: {questions}"));
-            Ok(())
-        }
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        Err(ExtendedRefusal::NoBuyer) => {
-            Err(Problem::invalid("/answers", "the order has no buyer, or its buyer asked for erasure"))
-        }
-        Err(other) => Err(Problem::unexpected(&other)),
-    }
+    context.replica().submit_extended(key, command).await?.result?;
+    audit_notes::note_change(None, format!("answers: {questions}"));
+    Ok(())
 }
 
 /// Returns the proof of purchase, which only the checkout hands out. `secret` is the order's first secret.

@@ -9,14 +9,11 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::bank_transfer::BankPayment;
 use marquee_ledger::commerce::{OrderAccount, PaymentReversal};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
-use marquee_ledger::{
-    ExtendedCommand, ExtendedRefusal, Order, OrderId, PerformanceId, Refusal, RequestKey, VenueId,
-};
+use marquee_ledger::{ExtendedCommand, Order, OrderId, PerformanceId, RequestKey, VenueId};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Permission, Resource};
 
 use super::{ActingAs, authorize_order, authorize_performance, validate_reason, validate_required_reason};
-use crate::selling::SalesError;
 use crate::{Problem, RequestContext, kinds};
 
 /// Retries, records or writes off an owed refund or an invoice.
@@ -63,19 +60,15 @@ pub async fn record_payment(
     let day: Date = value_date
         .parse()
         .map_err(|_no_date| Problem::invalid("/value_date", "must be a day such as 2026-12-01"))?;
-    let out_of_range = || Problem::new(kinds::VALUE_DATE_OUT_OF_RANGE);
     let start = details.zone.to_timestamp(day.at(0, 0, 0, 0)).ok();
-    let value_at_ms =
-        start.and_then(|start| u64::try_from(start.as_millisecond()).ok()).ok_or_else(out_of_range)?;
+    let value_at_ms = start
+        .and_then(|start| u64::try_from(start.as_millisecond()).ok())
+        .ok_or_else(|| Problem::new(kinds::VALUE_DATE_OUT_OF_RANGE))?;
     let command =
         ExtendedCommand::RecordPayment(Box::new(BankPayment::new(id, amount, value_at_ms, reason, by)));
     context.replica().context().traces.record(id);
-    match context.replica().submit_extended(key, command).await?.result {
-        Ok(_done) => Ok(()),
-        Err(ExtendedRefusal::InvalidValueDate) => Err(out_of_range()),
-        Err(ExtendedRefusal::Base(refusal)) => Err(SalesError::from(refusal).into()),
-        Err(other) => Err(SalesError::from(Refusal::Invalid(other.to_string())).into()),
-    }
+    context.replica().submit_extended(key, command).await?.result?;
+    Ok(())
 }
 
 /// Takes back recorded payments of an invoice or bank transfer, by default as much as possible.
@@ -95,18 +88,8 @@ pub async fn reverse_payment(
     let reversal = PaymentReversal::new(id, amount, validate_required_reason(reason)?, by);
     let command = ExtendedCommand::ReversePayment(Box::new(reversal));
     context.replica().context().traces.record(id);
-    match context.replica().submit_extended(key, command).await?.result {
-        Ok(_done) => Ok(()),
-        Err(ExtendedRefusal::InvalidReversal(0)) => {
-            Err(Problem::new(kinds::NO_DEBT)
-                .detail("The booking has no recorded payment that can be reversed."))
-        }
-        Err(ExtendedRefusal::InvalidReversal(max)) => {
-            Err(Problem::invalid("/amount", &format!("must be from 1 to {max}")))
-        }
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        Err(other) => Err(Problem::unexpected(&other)),
-    }
+    context.replica().submit_extended(key, command).await?.result?;
+    Ok(())
 }
 
 /// Validates the reason for a settlement. Only a retry may have an empty one.

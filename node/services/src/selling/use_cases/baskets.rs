@@ -8,7 +8,7 @@ use marquee_ledger::{ExtendedCommand, HoldId, RequestKey};
 use super::checkout::missing_payment;
 use super::held_checkout::{HeldCheckout, OrderCommand};
 use super::{OrderInput, hold_secret};
-use crate::selling::baskets::{about_hold, basket_limit, basket_problem};
+use crate::selling::baskets::{about_hold, basket_limit};
 use crate::{Problem, RequestContext, kinds};
 
 /// A hold to order with others.
@@ -43,7 +43,7 @@ pub async fn join_holds(
 ) -> Result<(), Problem> {
     let holds: Vec<_> = resolve_tokens(context, items)?.iter().map(|item| (item.hold, item.secret)).collect();
     let command = ExtendedCommand::JoinHolds { holds: holds.clone(), extend };
-    context.replica().submit_extended(key, command).await?.result.map_err(basket_problem)?;
+    context.replica().submit_extended(key, command).await?.result?;
     for (id, _secret) in holds {
         if let Some(hold) = context.selling().find_hold(id)? {
             context.selling().0.unpaid.record_extension(id.0, hold.expires_at_ms);

@@ -33,8 +33,8 @@ pub async fn hold_cards(
         Err(ExtendedRefusal::Base(Refusal::UnknownPrice)) => {
             Err(Problem::invalid("/amount", "must be an amount for which the product is sold"))
         }
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        other => Err(Problem::unexpected(&other)),
+        Err(refusal) => Err(refusal.into()),
+        Ok(other) => Err(Problem::unexpected(&other)),
     }
 }
 

@@ -63,7 +63,6 @@ pub async fn move_subscriber_as(
     match node.replica().submit_extended(key, command).await?.result {
         Ok(_moved) => Ok(Ok(())),
         Err(ExtendedRefusal::SeatMove(refusal)) => Ok(Err(refusal)),
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        Err(other) => Err(Problem::unexpected(&other)),
+        Err(refusal) => Err(refusal.into()),
     }
 }

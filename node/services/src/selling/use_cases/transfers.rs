@@ -6,7 +6,7 @@ use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::plural::counted;
 use marquee_ledger::staff_transfer::StaffTransfer;
-use marquee_ledger::{ExtendedCommand, ExtendedRefusal, OrderId, RequestKey, TicketId, levels};
+use marquee_ledger::{ExtendedCommand, OrderId, RequestKey, TicketId, levels};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Capability, Permission, Resource};
 
@@ -81,14 +81,9 @@ pub async fn transfer_as_staff(
     let step = if to.is_some() { "offered" } else { "transfers canceled" };
     let note = format!("{step}: {} of {}", tickets.len(), counted(order.tickets.len(), "ticket", "tickets"));
     let transfer = Box::new(StaffTransfer::new(id, tickets, to, claims.account));
-    match context.replica().submit_extended(key, ExtendedCommand::TransferTickets(transfer)).await?.result {
-        Ok(_transferred) => {
-            audit_notes::note_change(None, note);
-            Ok(())
-        }
-        Err(ExtendedRefusal::Base(refusal)) => Err(refusal.into()),
-        Err(other) => Err(Problem::unexpected(&other)),
-    }
+    context.replica().submit_extended(key, ExtendedCommand::TransferTickets(transfer)).await?.result?;
+    audit_notes::note_change(None, note);
+    Ok(())
 }
 
 /// Accepts the transfer that the caller's ticket token names. `secret` becomes a guest's token for the ticket, and a
