@@ -67,8 +67,7 @@ pub async fn book_basket(
     if input.method.is_none() && input.gift_cards.is_empty() {
         return Err(missing_payment());
     }
-    let mut basket = input.into_basket(context, holds[0].hold).await?;
-    basket.holds = holds;
+    let basket = input.validate_for_hold(context, holds[0].hold).await?.into_basket(holds);
     HeldCheckout::new(context, key, OrderCommand::Basket).place(basket).await
 }
 

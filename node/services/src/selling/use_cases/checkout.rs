@@ -3,6 +3,7 @@
 use marquee_compile_once::compile_once;
 use marquee_ledger::basket::{BasketHold, BasketOrder};
 use marquee_ledger::campaigns::Campaign;
+use marquee_ledger::cards::CardCredential;
 use marquee_ledger::checkout::Checkout;
 use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret, Selection};
 use marquee_ledger::marketing::MarketingChoice;
@@ -54,12 +55,12 @@ impl OrderInput {
         Self { return_url, ..Self::default() }
     }
 
-    /// Validates the input for a checkout that starts with the hold `first`. The caller must set the basket's holds.
-    pub(super) async fn into_basket(
+    /// Validates the input for a checkout that starts with the hold `first`.
+    pub(super) async fn validate_for_hold(
         mut self,
         context: &RequestContext,
         first: HoldId,
-    ) -> Result<BasketOrder, Problem> {
+    ) -> Result<ValidatedInput, Problem> {
         let cards = enter_cards(context, first.partition(), &self.gift_cards)?;
         if self.method.is_none() && !cards.is_empty() {
             // Nothing reaches the gateway, because the cards must pay for everything.
@@ -70,16 +71,7 @@ impl OrderInput {
         if self.method.is_none() && !skips_buyer {
             return Err(missing_payment());
         }
-        let expected_rest = self.expected_rest;
-        let (contact, placement) =
-            self.validate(context, OrderSeats::Held { hold: first, secret: Secret(0) })?;
-        let mut basket = BasketOrder::from(placement);
-        basket.cards = cards;
-        basket.expected_rest = expected_rest;
-        if !skips_buyer {
-            basket.buyer = contact.into_caller(context).await?;
-        }
-        Ok(basket)
+        self.validate(context, cards, skips_buyer).await
     }
 
     /// An exchange needs no buyer. If the hold is gone, the ledger replays a retry and rejects anything else.
@@ -89,12 +81,13 @@ impl OrderInput {
         Ok(is_incomplete && context.selling().find_hold(hold)?.is_none_or(|hold| hold.exchange.is_some()))
     }
 
-    /// Returns the contact, and a placement whose buyer the caller must set from it.
-    fn validate(
+    /// `cards` are the credentials of the entered gift cards.
+    async fn validate(
         self,
         context: &RequestContext,
-        seats: OrderSeats,
-    ) -> Result<(Contact, OrderPlacement), Problem> {
+        cards: Vec<CardCredential>,
+        skips_buyer: bool,
+    ) -> Result<ValidatedInput, Problem> {
         let Self {
             contact,
             method,
@@ -104,7 +97,7 @@ impl OrderInput {
             campaign,
             extension,
             gift_cards: _,
-            expected_rest: _,
+            expected_rest,
             return_url,
         } = self;
         let gateway = context.selling().gateway_name();
@@ -130,10 +123,40 @@ impl OrderInput {
             connected: None,
             checkout,
         };
-        let mut placement = OrderPlacement::new(seats, Buyer::default(), payment);
+        // The ledger's commands encode "no buyer" as an empty one.
+        let buyer = if skips_buyer { Buyer::default() } else { contact.into_caller(context).await? };
+        Ok(ValidatedInput { buyer, payment, campaign, extension, cards, expected_rest })
+    }
+}
+
+/// An [`OrderInput`] in the ledger's types. It lacks only the seats.
+pub(super) struct ValidatedInput {
+    buyer: Buyer,
+    payment: PaymentChoice,
+    campaign: Option<Box<Campaign>>,
+    extension: OrderExtension,
+    cards: Vec<CardCredential>,
+    expected_rest: Option<i64>,
+}
+
+impl ValidatedInput {
+    pub(super) fn into_basket(self, holds: Vec<BasketHold>) -> BasketOrder {
+        let Self { buyer, payment, campaign, extension, cards, expected_rest } = self;
+        let mut basket = BasketOrder::new(holds, buyer, payment);
+        basket.campaign = campaign;
+        basket.extension = extension;
+        basket.cards = cards;
+        basket.expected_rest = expected_rest;
+        basket
+    }
+
+    /// The input must have no cards, because only a basket can carry them.
+    fn into_placement(self, seats: OrderSeats) -> OrderPlacement {
+        let Self { buyer, payment, campaign, extension, cards: _, expected_rest: _ } = self;
+        let mut placement = OrderPlacement::new(seats, buyer, payment);
         placement.campaign = campaign;
         placement.extension = extension;
-        Ok((contact, placement))
+        placement
     }
 }
 
@@ -160,8 +183,8 @@ pub async fn book_hold(
             .first_order);
     }
     // Invalid input is reported before a missing token.
-    let mut basket = input.into_basket(context, hold).await?;
-    basket.holds = vec![BasketHold::new(hold, hold_secret(context, hold, token)?)];
+    let input = input.validate_for_hold(context, hold).await?;
+    let basket = input.into_basket(vec![BasketHold::new(hold, hold_secret(context, hold, token)?)]);
     Ok(HeldCheckout::new(context, key, OrderCommand::Single).place(basket).await?.first_order)
 }
 
@@ -181,12 +204,9 @@ pub async fn buy(
         return Box::pin(buy_with_cards(context, key, hold, pass, input)).await;
     }
     let performance = hold.performance;
-    let (contact, mut placement) =
-        input.validate(context, OrderSeats::New { request: Box::new(hold), pass: None })?;
-    placement.buyer = contact.into_caller(context).await?;
-    if let OrderSeats::New { pass: verified, .. } = &mut placement.seats {
-        *verified = admit_hold(context, pass, performance, key).await?;
-    }
+    let input = input.validate(context, Vec::new(), false).await?;
+    let pass = admit_hold(context, pass, performance, key).await?;
+    let mut placement = input.into_placement(OrderSeats::New { request: Box::new(hold), pass });
     let quotas = Quotas::for_payment(context.node(), &placement.payment, &placement.buyer);
     let permit = context.selling().admit_order_payment(context.buyer_network(), key, &mut placement).await?;
     let order = quotas.enforce(key, Box::pin(buy_within_quotas(context, key, performance, placement))).await;
