@@ -383,6 +383,6 @@ fn a_change_leaves_out_only_the_entries_that_both_versions_of_an_order_have() {
             assert_eq!(actual, expected, "edit {number}");
         }
     }
-    // The customer's sums and the count of orders remain.
-    assert_eq!(rows(Entries::default(), entries(&original, Some(&original), sale)).len(), 2);
+    // The customer's sums, the count of orders and the door list's checksum remain.
+    assert_eq!(rows(Entries::default(), entries(&original, Some(&original), sale)).len(), 3);
 }
