@@ -27,7 +27,7 @@ SKIPPED = {
     "routes that need a seller's host name": r"^/(continue/|sign-in/return$)",
     "routes that need an order for gift cards": r"/gift-cards\.pdf$",
     "routes that need the demo": r"^/demo$",
-    "static files": r"\{hash\}|^/styleguide$",
+    "static files": r"\{hash\}|^/styleguide$|^/organizer/help/",
     "routes that need a cluster": r"^/v1/cluster/(settings|rebalance|repair|placement-rules|edge-cred|venues/)|/stock$",
     "routes that need a guest's order, a review or a waiting room": r"/erasure$|/reviews/mine$|^/v1/.*/waiting-room$",
 }

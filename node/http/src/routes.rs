@@ -611,6 +611,8 @@ routes! {
     GET    "/sell"                                                Anywhere Anyone                      Usual Small Page 1 Browse Browser Off    +Indexed => PAGE_SELL;
     POST   "/sell"                                                FullNode SignedIn                    Usual Small Page 1 Never  NoStore Change("sell.submit") => PAGE_SELL_POST;
     GET    "/organizer/setup"                                     Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SETUP;
+    GET    "/organizer/help"                                      Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HELP;
+    GET    "/organizer/help/{*name}"                              Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HELP_PAGE;
 
     // The organizer's pages.
     GET    "/organizer/halls/{id}"                                Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HALL;

@@ -158,8 +158,9 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-price-list-deletion", path: async (world) => `/organizer/price-lists/${await world.priceList()}/deletion` },
   { name: "till", path: () => "/till", ready: "main a[href*=office] >> nth=0" },
   { name: "door", path: () => "/door", ready: "main button >> visible=true >> nth=0" },
+  { name: "organizer-help-page", path: () => "/organizer/help/box-office" },
   { name: "organizer-webhook", path: async (world) => `/organizer/webhooks/${await world.webhook()}` },
-  ...["api-keys", "audit", "customers", "drafts", "host-name", "import", "invoicing", "logo", "order-imports", "payouts", "settings", "setup", "storefront", "team", "webhooks"].map((name) => ({
+  ...["api-keys", "audit", "customers", "drafts", "help", "host-name", "import", "invoicing", "logo", "order-imports", "payouts", "settings", "setup", "storefront", "team", "webhooks"].map((name) => ({
     name: `organizer-${name}`, path: () => `/organizer/${name}`,
   })),
 ].map((kind) => ({ ...kind, as: "organizer", unlisted: true }));

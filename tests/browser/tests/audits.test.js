@@ -97,7 +97,7 @@ test("every staff page in the route reference is a kind", async () => {
   const routes = [...reference.matchAll(/^\| GET \| `(\/(?:organizer|operator|support|cluster|till|door)[^`.]*)`/gm)].map((match) => match[1]);
   const covered = new Set();
   for (const kind of PAGES.filter(({ as }) => as && as !== "customer")) {
-    covered.add(new URL(await kind.path(world), node.url).pathname.replace(/[a-z]+_\w+/, "{id}").replace(/rnw_\w+/, "{renewal}"));
+    covered.add(new URL(await kind.path(world), node.url).pathname.replace(/[a-z]+_\w+/, "{id}").replace(/rnw_\w+/, "{renewal}").replace(/help\/.+/, "help/{*name}"));
   }
   assert.ok(routes.includes("/organizer"));
   assert.deepEqual(routes.filter((route) => !covered.has(route)), []);

@@ -18,6 +18,7 @@
 //! | [`reports`] | sales reports, box office reports and exports |
 //! | [`books`] | the journal, balances, statements and documents |
 //! | [`settings`] | the organization itself, its team and its integrations |
+//! | [`help`] | the sellers' manual, and the guide of each page |
 //! | [`forms`] | form rendering, parsing and validation |
 //! | [`access`], [`sidebar`], [`navigation`] | authorization, the sidebar of all staff pages, and the organization switcher |
 //!
@@ -29,6 +30,7 @@ mod books;
 mod events;
 mod forms;
 mod gift_cards;
+mod help;
 mod localizer;
 pub(crate) mod navigation;
 mod orders;
@@ -84,6 +86,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_BOX_OFFICES, box_office::list_box_offices)
         .route(&routes::ORGANIZER_VENUES, venue_pages::list_venues)
         .route(&routes::ORGANIZER_SETUP, setup::show_checklist)
+        .route(&routes::ORGANIZER_HELP, help::show_contents)
+        .route(&routes::ORGANIZER_HELP_PAGE, help::show_page)
         .route(&routes::ORGANIZER_VENUE_NEW, venue_pages::show_new_venue)
         .route(&routes::ORGANIZER_VENUE_NEW_POST, venue_pages::create_venue)
         .route(&routes::ORGANIZER_VENUE, venue_pages::show_venue)

@@ -14,8 +14,8 @@ use marquee_http::extract::Id;
 use marquee_ledger::OrganizationId;
 use marquee_services::selling::branding::Brand;
 use marquee_texts::Language;
-use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, html};
 
+use crate::web::markdown;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
 /// Maximum file size, about ten times that of a long document.
@@ -157,7 +157,7 @@ async fn show_legal_page(page_context: PageContext, subject: LegalDocument) -> R
     page_context.render(&LegalPage {
         frame: page_context.layout(NavItem::Elsewhere),
         title: texts.t(subject.file_stem()).into_owned(),
-        written: written.as_deref().map(render_markdown),
+        written: written.as_deref().map(markdown::render),
         name: seller.name.clone(),
         address: seller.address.lines().map(str::to_owned).collect(),
         email: seller.email.clone(),
@@ -181,43 +181,9 @@ async fn read_markdown_file(folder: &Path, name: &str) -> Option<String> {
     text.ok().map(|bytes| String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
 }
 
-/// Renders Markdown as HTML. Raw HTML is escaped, and links with unsafe schemes are disabled.
-fn render_markdown(markdown: &str) -> String {
-    let is_page = |url: &str| {
-        ["https://", "http://", "mailto:", "tel:", "/", "#"].iter().any(|begin| url.starts_with(begin))
-    };
-    let events = Parser::new_ext(markdown, Options::ENABLE_TABLES).map(|mut event| {
-        if let Event::Html(markup) | Event::InlineHtml(markup) = event {
-            return Event::Text(markup);
-        }
-        if let Event::Start(Tag::Link { dest_url, .. }) = &mut event
-            && !is_page(dest_url)
-        {
-            *dest_url = CowStr::Borrowed("#");
-        }
-        event
-    });
-    let mut written = String::with_capacity(markdown.len() * 3 / 2);
-    html::push_html(&mut written, events);
-    written
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn raw_html_is_escaped_and_unsafe_links_are_disabled() {
-        for (markdown, expected) in [
-            ("## Refunds\n\nAsk *us*.", "<h2>Refunds</h2>\n<p>Ask <em>us</em>.</p>\n"),
-            ("a <b>bold</b> one", "<p>a &lt;b&gt;bold&lt;/b&gt; one</p>\n"),
-            ("[us](mailto:a@b.example)", "<p><a href=\"mailto:a@b.example\">us</a></p>\n"),
-            ("[us](javascript:alert(1))", "<p><a href=\"#\">us</a></p>\n"),
-        ] {
-            assert_eq!(render_markdown(markdown), expected, "{markdown}");
-        }
-        assert!(!render_markdown("<script>alert(1)</script>").contains("<script"));
-    }
 
     #[test]
     fn missing_settings_and_files_are_listed_by_name() {

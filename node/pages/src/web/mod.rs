@@ -7,6 +7,7 @@ pub(crate) mod error_pages;
 pub(crate) mod formatting;
 pub(crate) mod languages;
 mod layout_parts;
+pub(crate) mod markdown;
 mod other_releases;
 pub(crate) mod style_guide;
 pub mod style_sheets;

@@ -4,6 +4,7 @@ mod access_control;
 mod analytics;
 mod bulk_edit;
 mod calendar;
+mod help;
 mod incomplete_index;
 mod inherited_terms;
 mod long_lists;
