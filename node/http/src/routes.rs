@@ -98,6 +98,7 @@ routes! {
     GET    "/openapi.json"                                        Anywhere Anyone                      Usual Small Api  1 Browse Shared  Off    +Indexed => OPENAPI;
     GET    "/docs"                                                Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed => DOCS;
     GET    "/docs/style.css"                                      Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed => DOCS_STYLE;
+    GET    "/docs/viewer.js"                                      Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed => DOCS_VIEWER;
     GET    "/health"                                              Anywhere Anyone                      Usual Small Api  1 Never  NoStore Off    +SellerHost => HEALTH;
     GET    "/v1/nearest"                                          Anywhere Anyone                      Usual Small Api  1 Never  Shared  Off    => NEAREST;
 

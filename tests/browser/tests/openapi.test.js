@@ -41,11 +41,21 @@ test("every operation has a unique id", () => {
   assert.deepEqual(ids.filter((id, n) => !id || ids.indexOf(id) !== n), []);
 });
 
-// The page /docs lists operations by tag.
-test("every operation has a declared tag", () => {
-  const tags = openapi.tags.map(({ name }) => name);
+// The page /docs shows only the tags that belong to a group.
+test("every operation has a declared tag in a group", () => {
+  const grouped = openapi["x-tagGroups"].flatMap(({ tags }) => tags);
+  const tags = openapi.tags.map(({ name }) => name).filter((name) => grouped.includes(name));
   const untagged = description.operations.filter(({ definition }) => !tags.includes(definition.tags[0]));
   assert.deepEqual(untagged.map(({ method, path }) => `${method} ${path}`), []);
+});
+
+test("every operation names its role, and every example request fits its schema", () => {
+  for (const { method, path, definition } of description.operations) {
+    assert.match(definition.description, /^\*\*Role:\*\* \w/, `${method} ${path}`);
+    const { example, schema } = definition.requestBody?.content["application/json"] ?? {};
+    assert.ok(!example || description.compile(schema)(example), `${method} ${path}`);
+  }
+  assert.match(description.find("POST", "/v1/venues").definition.description, /^\*\*Role:\*\* organizer\. .* `EditCatalog`/);
 });
 
 test("every operation declares the parameters of its path, and no parameter twice", () => {

@@ -3,25 +3,17 @@
 //! Each handler documents its own parameters and responses. This module adds what they have in common: the
 //! default problem response, the authentication scheme, and the `Idempotency-Key` header.
 
-use axum::http::{HeaderValue, header};
-use axum::response::{IntoResponse, Response};
-use bytes::Bytes;
 use serde::ser::Error;
 use serde_json::{Value, json};
 use utoipa::OpenApi;
 
-use crate::extract::{ETag, IfNoneMatch, KEY_BYTES_MAX};
+use crate::api::docs::descriptions;
+use crate::extract::KEY_BYTES_MAX;
 use crate::problem::{FieldError, PROBLEM_JSON, ProblemBody};
 use crate::routing::RouteFlag;
 use crate::{api::constraints, routes};
 
-const DESCRIPTION: &str = "Find events, choose seats, and buy or cancel tickets.\n\n**Errors** are problem documents (RFC 9457) \
- with a stable `code`; their `detail` explains what to do. **Writes** accept an `Idempotency-Key`: a \
- retry with the same key returns the first response. Responses are retained for at least the next 65,000 \
- writes (900,000 for sales), so retry within minutes. **Lists** are paginated: send `next` back as \
- `cursor`. **Reads** return an `ETag`; **updates** send it in `If-Match` and fail with 412 if the \
- resource has changed. Timestamps are RFC 3339 in UTC. Money is an integer in minor units (cents) with an \
- ISO 4217 currency.";
+const DESCRIPTION: &str = include_str!("docs/introduction.md");
 
 #[derive(OpenApi)]
 #[openapi(
@@ -45,31 +37,6 @@ struct BaseDocument;
 /// Returns the document without any paths.
 pub(crate) fn base_document() -> utoipa::openapi::OpenApi {
     BaseDocument::openapi()
-}
-
-/// A static document, encoded once, with its `ETag`.
-#[derive(Clone)]
-pub(crate) struct StaticDocument {
-    bytes: Bytes,
-    tag: ETag,
-    content_type: &'static str,
-}
-
-impl StaticDocument {
-    pub(crate) fn new(bytes: impl Into<Bytes>, content_type: &'static str) -> Self {
-        let bytes = bytes.into();
-        let tag = ETag::from_parts(&[&bytes]);
-        Self { bytes, tag, content_type }
-    }
-
-    /// Returns the document, or 304 if the client already has it.
-    pub(crate) fn respond(&self, has: &IfNoneMatch) -> Response {
-        let mut response = has.respond(&self.tag, || {
-            ([(header::CONTENT_TYPE, self.content_type)], self.bytes.clone()).into_response()
-        });
-        response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("public, max-age=60"));
-        response
-    }
 }
 
 /// Adds the parts that all operations share, and the value constraints.
@@ -116,6 +83,7 @@ pub(crate) fn complete_document(document: &utoipa::openapi::OpenApi) -> Result<V
     crate::catalog::event_request::describe_visitor_note(&mut document);
     constraints::add_openapi_constraints(&mut document).map_err(serde_json::Error::custom)?;
     require_kind_of_new_events(&mut document);
+    descriptions::add_to(&mut document);
     Ok(document)
 }
 

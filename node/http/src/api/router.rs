@@ -3,16 +3,17 @@
 use std::future::ready;
 use std::sync::Arc;
 
+use axum::http::HeaderMap;
 use axum::response::Response;
 use axum::{Extension, Router};
 use marquee_cluster::blocking::run_in_place;
 use tokio::sync::OnceCell;
 
-use crate::api::openapi::StaticDocument;
 use crate::extract::IfNoneMatch;
 use crate::routing::Routes;
 use crate::routing::documentation::Documentation;
 use crate::routing::erased_handler::routes;
+use crate::web::precompressed::CachedBody;
 use crate::{
     App, Problem, accounts, accounts::export, accounts::follows, accounts::lists, accounts::sessions,
     api::docs, api::openapi, catalog::events, catalog::halls, catalog::images, catalog::performances,
@@ -30,50 +31,32 @@ use crate::{
 pub fn router(app: &App) -> Result<Router<App>, serde_json::Error> {
     let mut api = api_routes(app);
     let documentation = Arc::new(api.take_documentation());
-    let style = StaticDocument::new(docs::STYLESHEET, "text/css; charset=utf-8");
     let others = Routes::new(app)
         .route(&routes::OPENAPI, serve_json)
-        .route(&routes::DOCS, serve_page)
         .with_extension(documentation)
-        .route(&routes::DOCS_STYLE, move |has: IfNoneMatch| ready(style.respond(&has)))
+        .route(&routes::DOCS, docs::serve_page)
+        .route(&routes::DOCS_STYLE, docs::serve_style)
+        .route(&routes::DOCS_VIEWER, docs::serve_viewer)
         .route(&routes::PICTURE, images::serve_image);
     Ok(api.merge(others).into_parts().0)
 }
 
-/// The OpenAPI document, and the page that shows it.
-struct Reference {
-    json: StaticDocument,
-    page: StaticDocument,
-}
-
+/// Generates the OpenAPI document on first use. All groups share it, because their routers have the same routes.
 async fn serve_json(
     Extension(documentation): Extension<Arc<Documentation>>,
     has: IfNoneMatch,
+    headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    Ok(reference(&documentation).await?.json.respond(&has))
-}
-
-async fn serve_page(
-    Extension(documentation): Extension<Arc<Documentation>>,
-    has: IfNoneMatch,
-) -> Result<Response, Problem> {
-    Ok(reference(&documentation).await?.page.respond(&has))
-}
-
-/// Generates the reference on first use. All groups share it, because their routers have the same routes.
-async fn reference(documentation: &Documentation) -> Result<&'static Reference, Problem> {
-    static REFERENCE: OnceCell<Reference> = OnceCell::const_new();
-    let generate = || {
+    static DOCUMENT: OnceCell<CachedBody> = OnceCell::const_new();
+    let generate = || -> Result<CachedBody, Problem> {
         let mut document = openapi::base_document();
         document.merge(documentation.generate());
         let document = openapi::complete_document(&document).map_err(|error| Problem::internal(&error))?;
-        Ok(Reference {
-            json: StaticDocument::new(document.to_string(), "application/json"),
-            page: StaticDocument::new(docs::render_page(&document), "text/html; charset=utf-8"),
-        })
+        Ok(docs::cached(document.to_string(), "application/json"))
     };
     // With `spawn_blocking`, each client that disconnects would make the next one repeat the work.
-    REFERENCE.get_or_try_init(|| ready(run_in_place(generate))).await
+    let document = DOCUMENT.get_or_try_init(|| ready(run_in_place(generate))).await?;
+    docs::respond(document, &has, &headers).await
 }
 
 /// Merges the `router()` of every resource.

@@ -103,9 +103,13 @@ async fn responses_have_a_request_id_and_keep_a_valid_client_one() {
 #[tokio::test]
 async fn pages_and_data_have_their_security_headers() {
     let house = TestNode::start().await;
-    let page = house.get("/docs").await;
-    assert!(page.header("content-security-policy").starts_with("default-src 'self'"));
-    assert_eq!(page.header("x-frame-options"), "DENY");
+    for (path, has_inline_styles) in [("/help", false), ("/docs", true)] {
+        let page = house.get(path).await;
+        let policy = page.header("content-security-policy");
+        assert!(policy.starts_with("default-src 'self'"));
+        assert_eq!(policy.contains("unsafe"), has_inline_styles, "{path}");
+        assert_eq!(page.header("x-frame-options"), "DENY");
+    }
     let data = house.get("/health").await;
     assert!(data.header("content-security-policy").starts_with("default-src 'none'"));
     assert_eq!(data.header("x-content-type-options"), "nosniff");
@@ -122,11 +126,8 @@ async fn the_documentation_is_served_compressed_and_conditionally() {
     assert!(problem.is_some(), "{document:?}");
     let page = house.get("/docs").await;
     let text = std::str::from_utf8(&page.body).unwrap();
-    assert!(
-        text.contains("id=\"problem-seats-taken\"")
-            && text.contains("<code><b class=\"get\">GET</b> /health")
-    );
-    assert!(!text.contains("style=") && !text.contains("<script"), "the policy forbids what is inline");
+    assert!(text.contains("id=\"problem-seats-taken\""));
+    assert_eq!(house.get("/docs/style.css").await.header("content-type"), "text/css; charset=utf-8");
 
     let request =
         build_request("GET", "/docs").header("accept-encoding", "gzip").body(Full::default()).unwrap();
