@@ -98,6 +98,7 @@ routes! {
     GET    "/openapi.json"                                        Anywhere Anyone                      Usual Small Api  1 Browse Shared  Off    +Indexed => OPENAPI;
     GET    "/docs"                                                Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed => DOCS;
     GET    "/docs/style.css"                                      Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed => DOCS_STYLE;
+    GET    "/docs/viewer.js"                                      Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed => DOCS_VIEWER;
     GET    "/health"                                              Anywhere Anyone                      Usual Small Api  1 Never  NoStore Off    +SellerHost => HEALTH;
     GET    "/v1/nearest"                                          Anywhere Anyone                      Usual Small Api  1 Never  Shared  Off    => NEAREST;
 
@@ -611,6 +612,8 @@ routes! {
     GET    "/sell"                                                Anywhere Anyone                      Usual Small Page 1 Browse Browser Off    +Indexed => PAGE_SELL;
     POST   "/sell"                                                FullNode SignedIn                    Usual Small Page 1 Never  NoStore Change("sell.submit") => PAGE_SELL_POST;
     GET    "/organizer/setup"                                     Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_SETUP;
+    GET    "/organizer/help"                                      Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HELP;
+    GET    "/organizer/help/{*name}"                              Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HELP_PAGE;
 
     // The organizer's pages.
     GET    "/organizer/halls/{id}"                                Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HALL;
