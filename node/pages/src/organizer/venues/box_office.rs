@@ -54,6 +54,11 @@ impl StaffLinks {
             sells_offline: app.offline_node(office).is_some(),
         }
     }
+
+    /// Returns the URL that a clerk can type. The box office then offers its venues.
+    fn short_till_url(&self) -> String {
+        format!("{}/till", self.base_url)
+    }
 }
 
 struct OfficeRow {
