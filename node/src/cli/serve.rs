@@ -187,8 +187,8 @@ pub(super) async fn serve_until_shutdown(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Stops the node when standard input closes. Uses its own thread, because the read cannot be cancelled.
-fn stop_at_end_of_input(stopping: CancellationToken) {
+/// Cancels `stopping` when standard input closes. Uses its own thread, because the read cannot be cancelled.
+pub(super) fn stop_at_end_of_input(stopping: CancellationToken) {
     std::thread::spawn(move || {
         let mut input = std::io::stdin().lock();
         // Discard the input, and treat an error as its end.

@@ -23,6 +23,7 @@ mod process;
 mod purchase;
 mod recovery;
 mod request_tracing;
+mod scale;
 mod settings;
 mod setup;
 mod shutdown;

@@ -22,6 +22,7 @@ pub(super) mod recovery_steps;
 pub(super) mod reenrollment;
 mod removal;
 pub(super) mod rollback_report;
+mod scale;
 mod self_repair;
 mod settings;
 mod show;
@@ -120,6 +121,15 @@ pub(super) enum ClusterCommand {
     /// Create, list and revoke the credentials of edge nodes.
     #[command(subcommand)]
     EdgeCredential(edge_credentials::EdgeCredentialCommand),
+    /// Run a program whenever a region needs another number of edge nodes.
+    ///
+    /// The number is the region's wanted nodes minus its full nodes, and at most --max. The program also runs once at
+    /// the start. It must be safe to repeat, because a failed run is retried. The command runs until it is stopped, and
+    /// then leaves the edge nodes as they are.
+    #[command(
+        after_help = "Example:\n  marquee cluster scale eu-west --max 8 --config node.toml -- docker service scale edge={count}"
+    )]
+    Scale(scale::ScaleArgs),
     /// Show cluster health. Exits with 1 if the cluster is degraded.
     #[command(after_help = QUERY_EXAMPLES)]
     Status {
@@ -529,6 +539,7 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
         }
         ClusterCommand::Settings(command) => settings::run(command),
         ClusterCommand::EdgeCredential(command) => edge_credentials::run(command),
+        ClusterCommand::Scale(arguments) => scale::run(&arguments),
         ClusterCommand::Status { asking } => print_status(&asking),
         ClusterCommand::Nodes { asking } => print_status_view(&asking, 0, show::render_nodes),
         ClusterCommand::Groups { asking } => print_status_view(&asking, 0, show::render_groups),
