@@ -947,6 +947,7 @@ routes! {
     GET    "/sellers/{id}"                                        Anywhere Anyone                      Usual Small Page 1 Browse Browser Off    +Indexed +SellerHost => PAGE_SELLER;
     GET    "/styleguide"                                          Anywhere Anyone                      Usual Small Page 1 Browse Browser Off    => PAGE_STYLE_GUIDE;
     GET    "/demo"                                                Anywhere Anyone                      Usual Small Page 1 Browse NoStore Off    => PAGE_DEMO;
+    POST   "/demo"                                                Anywhere Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_DEMO_POST;
     GET    "/calendar.ics"                                        Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed +SellerHost => CALENDAR;
     GET    "/events/{id}/calendar.ics"                            Anywhere Anyone                      Usual Small Page 1 Browse Shared  Off    +Indexed +Moderated +SellerHost => EVENT_CALENDAR;
     GET    "/events/{id}/poster.svg"                              Anywhere Anyone                      Usual Small Image 1 Browse Shared Off    +Indexed +Moderated +SellerHost => EVENT_POSTER;

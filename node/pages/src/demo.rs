@@ -3,11 +3,16 @@
 //! The page shows passwords. It therefore depends on the command that started the process, and on no setting or stored
 //! data that could reach another installation.
 
+pub(crate) mod outage;
+
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use askama::Template;
+use axum::http::header;
 use axum::response::Response;
 use marquee_cluster::reports::revenue::for_each_order;
+use marquee_http::extract::Query;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::{OfficeId, OrganizationId, PackageId, VenueId};
 use marquee_services::organizations::storefronts::{event_path, storefront_path};
@@ -16,9 +21,11 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Venue;
 use marquee_state::catalog::program_day;
 use marquee_state::partition::Partition;
+use serde::Deserialize;
 
+use self::outage::{BoxOffice, redirect_to_full_node};
 use crate::selling::booking::render_qr_svg;
-use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
+use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout, redirect_to};
 
 /// The password of all demo accounts.
 pub const PASSWORD: &str = "marquee-demo";
@@ -28,6 +35,8 @@ pub const CUSTOMER_EMAIL: &str = "demo@marquee.example";
 pub const ORGANIZER_EMAIL: &str = "organizer@marquee.example";
 /// The login of the cinema's clerk.
 pub const CLERK_EMAIL: &str = "boxoffice@marquee.example";
+/// The name with which the clerk signs in at the box office, also while it is offline.
+pub const CLERK_NAME: &str = "Bo Office";
 /// The operator's login.
 pub const OPERATOR_EMAIL: &str = "operator@marquee.example";
 /// The catalog key of the venue with the till, the door and the cards.
@@ -47,7 +56,34 @@ static TOUR: OnceLock<Tour> = OnceLock::new();
 
 /// Serves `/demo` from this process. `restart_command` starts this node again, and is `None` if it is the only one.
 pub fn enable_tour(mail_url: String, restart_command: Option<String>) {
-    TOUR.get_or_init(|| Tour { mail_url, restart_command });
+    TOUR.get_or_init(|| Tour { mail_url, restart_command, status_command: None, outage_file: None });
+}
+
+/// Like [`enable_tour`], for a node of a cluster. `status_command` prints the cluster's status. The page creates
+/// `outage_file` to disconnect the box office, and deletes it to reconnect it.
+pub fn enable_cluster_tour(
+    mail_url: String,
+    restart_command: String,
+    status_command: String,
+    outage_file: PathBuf,
+) {
+    TOUR.get_or_init(|| Tour {
+        mail_url,
+        restart_command: Some(restart_command),
+        status_command: Some(status_command),
+        outage_file: Some(outage_file),
+    });
+}
+
+/// Returns the file whose existence disconnects the box office, or `None` if this process is not part of a demo cluster.
+#[must_use]
+pub fn outage_file() -> Option<&'static Path> {
+    TOUR.get()?.outage_file.as_deref()
+}
+
+/// Returns whether this process serves `/demo`.
+pub(crate) fn is_enabled() -> bool {
+    TOUR.get().is_some()
 }
 
 /// Finds a venue of the demo's catalog.
@@ -59,6 +95,21 @@ pub fn venue_by_key<'c>(catalog: &'c CatalogIndex, key: &str) -> Option<&'c Venu
 pub(crate) struct Tour {
     mail_url: String,
     restart_command: Option<String>,
+    status_command: Option<String>,
+    outage_file: Option<PathBuf>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct TourQuery {
+    /// Redirects to this page of the cinema. The sign-in form itself cannot redirect to the box office's origin.
+    open: Option<StaffPage>,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum StaffPage {
+    Till,
+    Door,
 }
 
 /// A step's link is `None` if its data is missing, as with `--empty`.
@@ -68,12 +119,13 @@ struct TourPage {
     frame: PageLayout,
     tour: &'static Tour,
     pid: u32,
-    /// The name of a node that is down. Stopping another one would lose the quorum.
+    /// The name of a full node that is down. Stopping another one would lose the quorum.
     stopped_node: Option<String>,
     storefront: Option<String>,
     event: Option<String>,
     series: Option<PackageId>,
-    cinema: Option<(VenueId, OfficeId)>,
+    cinema: Option<VenueId>,
+    box_office: Option<BoxOffice>,
     /// The QR code of an unused ticket for today, as SVG and as text.
     ticket: Option<(String, String)>,
 }
@@ -85,23 +137,40 @@ impl Tour {
     }
 }
 
-pub(crate) async fn show_tour(page_context: PageContext) -> Result<Response, Problem> {
+pub(crate) async fn show_tour(
+    page_context: PageContext,
+    Query(query): Query<TourQuery>,
+) -> Result<Response, Problem> {
     let tour = Tour::for_page(&page_context).ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let app = &page_context.app;
+    if app.is_box_office() {
+        return redirect_to_full_node(app).await;
+    }
     let [cinema, concert_hall] = [CINEMA_KEY, CONCERT_HALL_KEY]
         .map(|key| venue_by_key(&app.replica.catalog_cache().read(), key).map(|venue| venue.id));
+    let staff_url = cinema.and_then(|id| app.staff_url(OfficeId::for_venue(id.partition())));
+    if let Some((page, cinema)) = query.open.zip(cinema) {
+        let origin = staff_url.unwrap_or_default();
+        let office = OfficeId::for_venue(cinema.partition());
+        return Ok(redirect_to(&match page {
+            StaffPage::Till => format!("{origin}/till?office={office}"),
+            StaffPage::Door => format!("{origin}/door?office={office}&start"),
+        }));
+    }
     let mut page = TourPage {
         frame: page_context.layout(NavItem::Elsewhere),
         tour,
         pid: std::process::id(),
         stopped_node: app.net.as_ref().and_then(|net| {
             let view = app.replica.context().views.current();
-            view.members().find(|node| !net.is_alive(node.id)).map(|node| node.facts.name.clone())
+            let mut full_nodes = view.members().filter(|node| !view.is_box_office(node.id));
+            full_nodes.find(|node| !net.is_alive(node.id)).map(|node| node.facts.name.clone())
         }),
         storefront: None,
         event: None,
         series: None,
-        cinema: cinema.map(|id| (id, OfficeId::for_venue(id.partition()))),
+        cinema,
+        box_office: cinema.and_then(|id| BoxOffice::find(app, id)),
         ticket: cinema
             .and_then(|id| unused_ticket_code(&page_context, id))
             .map(|code| (render_qr_svg(&code), code)),
@@ -119,10 +188,13 @@ pub(crate) async fn show_tour(page_context: PageContext) -> Result<Response, Pro
         page.storefront =
             event.map(|event| storefront_path(&catalog, OrganizationId::from_owner(event.stamp.owner)));
     }
-    page_context.render(&page)
+    let mut response = page_context.render(&page)?;
+    let policy = staff_url.and_then(|origin| app.siblings.redirecting_form_csp(&app.geo, &origin));
+    response.headers_mut().extend(policy.map(|policy| (header::CONTENT_SECURITY_POLICY, policy)));
+    Ok(response)
 }
 
-/// Finds a ticket of [`TICKET_HOLDER`] that the door admits now. Every demo node stores every venue.
+/// Finds a ticket of [`TICKET_HOLDER`] that the door admits now. Every full node of the demo stores every venue.
 fn unused_ticket_code(page_context: &PageContext, cinema: VenueId) -> Option<String> {
     let app = &page_context.app;
     let replica = app.replica.replica_for(Partition::Venue(cinema.partition()))?;

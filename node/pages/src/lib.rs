@@ -241,6 +241,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_SELF_REPAIR_POST, cluster::update_self_repair)
         .route(&routes::PAGE_STYLE_GUIDE, web::style_guide::show_style_guide)
         .route(&routes::PAGE_DEMO, demo::show_tour)
+        .route(&routes::PAGE_DEMO_POST, demo::outage::switch_link)
         .route(&routes::PAGE_SESSION, refresh_session)
         .merge(organizer::router(app));
     let others = Routes::new(app)

@@ -29,6 +29,9 @@ pub(super) struct EdgeArgs {
     /// Size of the response cache, in MiB.
     #[arg(long, value_name = "MIB", default_value_t = 256)]
     cache_size: u32,
+    /// Stop when standard input closes, which means that the parent process has exited.
+    #[arg(long, hide = true)]
+    stop_with_input: bool,
 }
 
 pub(super) fn run(arguments: EdgeArgs) -> Result<ExitCode, CliError> {
@@ -48,6 +51,9 @@ pub(super) fn run(arguments: EdgeArgs) -> Result<ExitCode, CliError> {
     let tls =
         settings.http.tls.as_ref().map(|files| tls::server_config(&files.cert, &files.key)).transpose()?;
     let edge = Edge::new(&settings, credential, arguments.nodes, u64::from(arguments.cache_size) << 20);
+    if arguments.stop_with_input {
+        serve::stop_at_end_of_input(edge.stopping.clone());
+    }
     build_runtime()?.block_on(async {
         let (signal, stopping) = (signals::shutdown_signal()?, edge.stopping.clone());
         tokio::spawn(async move {

@@ -74,13 +74,14 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run three nodes with a demo catalog and a test payment gateway.
+    /// Run three nodes and a box office, with a demo catalog and a test payment gateway.
     ///
     /// The nodes run as separate processes in us-east, eu-west and ap-south. If you kill one, the others keep
-    /// selling its venues. `--single` runs one node in this process instead.
+    /// selling its venues. The cinema's box office is a fourth process on a free port, which the page /demo can
+    /// disconnect. Only a first start without `--empty` adds it. `--single` runs one node in this process instead.
     ///
     /// All data is stored in the data directory, so a restarted demo resumes where it stopped. URLs and
-    /// logins are printed once it is ready. The three nodes encrypt their data, with keys in the same directory.
+    /// logins are printed once it is ready. The nodes of a cluster encrypt their data, with keys in the same directory.
     #[command(
         after_help = "Examples:\n  marquee demo\n  marquee demo --listen 127.0.0.1:9000 --data /tmp/demo --json"
     )]
@@ -313,7 +314,7 @@ struct DemoArguments {
     /// that. Port 0 picks free ports. Default: 127.0.0.1:8080, or a higher port if that is in use.
     #[arg(long, value_name = "ADDRESS", value_parser = parse_listen_address)]
     listen: Option<SocketAddr>,
-    /// Print one line of JSON when ready: {"nodes": [...], "gateway": ..., "accounts": [...]}.
+    /// Print one line of JSON when ready: {"nodes": [...], "box_offices": [...], "gateway": ..., "accounts": [...]}.
     #[arg(long)]
     json: bool,
     /// Start with an empty catalog and no sales history.
@@ -328,7 +329,8 @@ struct DemoArguments {
     /// Simulate the network latency between the nodes' regions.
     #[arg(long, conflicts_with = "single")]
     wan: bool,
-    /// Add a performance whose sale opens in 30 seconds, with a waiting room and 300 simulated buyers.
+    /// Add a performance whose sale opens in 30 seconds, with a waiting room and 300 simulated buyers. Without
+    /// --single, an edge node runs while the queue is long.
     #[arg(long)]
     rush: bool,
     /// The DNS resolver that checks sellers' host names. With port 0, the demo sends no DNS queries for them.
@@ -337,6 +339,9 @@ struct DemoArguments {
     /// Run one step of the setup, as a child of the demo.
     #[arg(long, hide = true)]
     setup_step: Option<demo::SetupStep>,
+    /// Ask the running demo for this number of edge nodes, as the program of its `marquee cluster scale`.
+    #[arg(long, hide = true, value_name = "COUNT")]
+    edge_nodes: Option<u32>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -630,8 +635,7 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
         Command::GoLive(arguments) => go_live::run(&arguments),
         Command::Serve { config, check, stop_with_input, demo_mail } => {
             if let Some(mail) = demo_mail {
-                let restart = demo::restart_command(&config, &mail);
-                marquee_pages::demo::enable_tour(mail, Some(restart));
+                demo::enable_tour(&config, mail)?;
             }
             serve::run(&config, check, stop_with_input)
         }

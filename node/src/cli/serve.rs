@@ -106,6 +106,9 @@ async fn serve(
     if let Some((net, source)) = node.net().zip(source) {
         net.settings_source.get_or_init(|| source);
     }
+    if let Some(net) = node.net() {
+        super::demo::follow_outages(net);
+    }
     let url = public_url(&node.app().settings, address);
     tracing::info!(%address, url, "ready");
     if stop_with_input {

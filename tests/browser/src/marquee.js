@@ -29,7 +29,7 @@ export function binary() {
   return path;
 }
 
-/** Starts a demo node; resolves when it is ready. `empty` leaves its catalog empty, `history` adds past sales, and `cluster` two more nodes. */
+/** Starts a demo node; resolves when it is ready. `empty` leaves its catalog empty, `history` adds past sales, and `cluster` two more nodes and a box office. */
 export async function startMarquee({ empty = false, history = false, cluster = false } = {}) {
   const folder = await mkdtemp(join(tmpdir(), "marquee-browser-"));
   const log = join(LOGS, `${basename(process.argv[1] ?? "node", ".js")}-${process.pid}-${logs.length + 1}.log`);
@@ -51,6 +51,7 @@ export async function startMarquee({ empty = false, history = false, cluster = f
   return {
     url: told.nodes[0].http,
     pid: told.nodes[0].pid,
+    boxOffice: told.box_offices?.[0]?.http,
     mail: told.mail,
     txtRecords: resolver.texts,
     aRecords: resolver.ips,

@@ -1,10 +1,11 @@
-/** One visitor follows the three-node demo's things to try, in their order. */
+/** One visitor follows the three-node demo's things to try. Stopping a node comes last, because the test cannot undo it. */
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { after, before, test } from "node:test";
 
 import { eventually, newPerson, openBrowser } from "../src/browser.js";
-import { api, startMarquee } from "../src/marquee.js";
+import { api, signedIn, startMarquee } from "../src/marquee.js";
 import { chooseCard } from "../src/paying.js";
 
 let node, browser, page;
@@ -39,6 +40,19 @@ async function holdBestSeats() {
   await page.getByTestId("proposal").waitFor();
   await page.getByTestId("basket-continue").click();
   await page.waitForURL("**/checkout/**");
+}
+
+/** Sells two seats for cash, and returns the receipt. */
+async function sellAtTill() {
+  await page.locator("[data-testid=live][data-state=live]").waitFor();
+  await page.getByTestId("free").getByText(/[1-9]/).first().waitFor();
+  await press("2");
+  await press("Cash");
+  await page.locator("dialog[open]").waitFor();
+  const [response] = await Promise.all([page.waitForResponse("**/trades"), page.keyboard.press("Enter")]);
+  const receipt = await response.json();
+  await page.getByTestId("last").getByText(`Receipt ${receipt.number} `).first().waitFor();
+  return receipt;
 }
 
 async function pay() {
@@ -81,13 +95,9 @@ test("sell at the till", async () => {
   await press(/Till 1/);
   await page.getByLabel("Float").fill("100");
   await press("Open the till");
-  await page.locator("[data-testid=live][data-state=live]").waitFor();
-  await page.getByTestId("free").getByText(/[1-9]/).first().waitFor();
-  await press("2");
-  await press("Cash");
-  await page.locator("dialog[open]").waitFor();
-  await page.keyboard.press("Enter");
-  await page.getByTestId("last").getByText(/Receipt/).first().waitFor();
+  await sellAtTill();
+  assert.equal(new URL(page.url()).origin, node.boxOffice);
+  await page.getByText("Sells offline").waitFor();
 });
 
 test("scan", async () => {
@@ -96,6 +106,9 @@ test("scan", async () => {
   await page.getByRole("searchbox").fill(code);
   await page.keyboard.press("Enter");
   await page.locator("[data-verdict=admitted]").waitFor({ state: "attached" });
+  await page.keyboard.press("Escape");
+  await page.getByTestId("demo-link").click();
+  await page.waitForURL(`${node.url}/demo`);
   await eventually("an unused ticket", async () => {
     await page.goto("/demo");
     return await page.getByLabel("Ticket code", { exact: true }).inputValue() !== code;
@@ -108,6 +121,35 @@ test("plan a week, and find the cards", async () => {
   await page.getByTestId("demo-link").click();
   await press("Look up gift cards and passes");
   await page.getByText("$50.00").first().waitFor();
+});
+
+test("take the cinema offline", async () => {
+  const card = page.getByTestId("try-outage");
+  await page.goto("/demo");
+  const command = await card.getByRole("textbox").inputValue();
+  const status = () => spawnSync(command, { shell: true, cwd: "/", encoding: "utf8" });
+  await eventually("a healthy cluster", async () => status().status === 0);
+
+  await press("Disconnect");
+  await card.getByText("The box office is offline").waitFor();
+  assert.match(status().stdout, /box-office/);
+  await card.getByRole("button", { name: "Open the till" }).click();
+  const { booking } = await sellAtTill();
+  await page.getByTestId("demo-link").click();
+  await card.getByTestId("shop").click();
+  await page.getByRole("heading", { name: "Box office only" }).waitFor();
+  const organizer = await signedIn(node, "organizer");
+  const readBooking = () => organizer("GET", `/v1/bookings/${booking.id}`).catch(() => null);
+  assert.equal(await readBooking(), null, "the sale has not left the box office");
+
+  await page.goto("/demo");
+  await press("Reconnect");
+  await card.getByText("The box office is connected").waitFor();
+  assert.equal((await eventually("the till's sale", readBooking)).status, "booked");
+  await eventually("a healthy cluster", async () => status().status === 0);
+  await card.getByTestId("shop").click();
+  await holdBestSeats();
+  await pay();
 });
 
 test("stop a node while buying", async () => {

@@ -12,11 +12,16 @@ use crate::client::Client;
 use crate::process::{binary_path, create_temp_dir, decode_utf8, marquee, poll_until, run};
 
 /// Starts a demo, and returns it with its first node's URL.
-fn start(mut marquee: Command, data: &Path, flags: &str) -> (Process, String) {
+fn start(marquee: Command, data: &Path, flags: &str) -> (Process, String) {
+    let (demo, ready) = start_with_output(marquee, data, flags);
+    (demo, ready["nodes"][0]["http"].as_str().unwrap().to_owned())
+}
+
+fn start_with_output(mut marquee: Command, data: &Path, flags: &str) -> (Process, Value) {
     marquee.args(["demo", "--json", "--data"]).arg(data).args(flags.split_whitespace());
     let mut demo = Process::spawn("the demo", &mut marquee, Some(&data.with_extension("log"))).unwrap();
     let ready: Value = demo.read_line().unwrap().parse().unwrap();
-    (demo, ready["nodes"][0]["http"].as_str().unwrap().to_owned())
+    (demo, ready)
 }
 
 #[tokio::test]
@@ -94,11 +99,55 @@ async fn a_restart_of_three_nodes_adds_the_missing_sample_data() {
     let folder = create_temp_dir();
     let data = folder.path().join("data");
     start(marquee(), &data, "--empty --listen 127.0.0.1:0").0.terminate().unwrap();
-    let (demo, url) = start(marquee(), &data, "--no-history --listen 127.0.0.1:0");
-    let guest = Client::new(&url);
+    let (demo, ready) = start_with_output(marquee(), &data, "--no-history --listen 127.0.0.1:0");
+    assert_eq!(ready["box_offices"], json!([]), "existing data gets no box office");
+    let guest = Client::new(ready["nodes"][0]["http"].as_str().unwrap());
     poll_until("a movie tonight", async || {
         guest.get("/v1/search?q=movies+tonight").await.body["items"].get(0).map(drop)
     })
     .await;
+    demo.terminate().unwrap();
+}
+
+#[tokio::test]
+async fn the_cinema_stays_at_its_box_office_after_a_restart_on_another_port() {
+    let folder = create_temp_dir();
+    let data = folder.path().join("data");
+    let (demo, ready) = start_with_output(marquee(), &data, "--no-history --listen 127.0.0.1:0");
+    demo.terminate().unwrap();
+    let first_url = ready["box_offices"][0]["http"].as_str().unwrap();
+    let _taken = TcpListener::bind(first_url.trim_start_matches("http://")).unwrap();
+
+    let (demo, ready) = start_with_output(marquee(), &data, "--no-history --listen 127.0.0.1:0");
+    let guest = Client::new(ready["nodes"][0]["http"].as_str().unwrap());
+    let operator = guest.sign_in("operator@marquee.example", "marquee-demo").await;
+    let cinema = &operator.get("/v1/cluster/assignments").await.body["items"][0];
+    assert_eq!([&cinema["venue_name"], &cinema["state"]], ["Grand Lake Theatre", "open"]);
+    let till = format!("{}/till", ready["box_offices"][0]["http"].as_str().unwrap());
+    assert!(cinema["till_url"].as_str().unwrap().starts_with(&till), "{cinema}");
+    assert!(!demo.log_tail().contains("incomplete"), "{}", demo.log_tail());
+    demo.terminate().unwrap();
+}
+
+#[tokio::test]
+async fn the_demos_rush_starts_and_stops_an_edge_node() {
+    let folder = create_temp_dir();
+    let data = folder.path().join("data");
+    let (demo, _url) = start(marquee(), &data, "--empty --rush --listen 127.0.0.1:0");
+    let log_after = |words: &str| {
+        let log = fs::read_to_string(data.with_extension("log")).unwrap();
+        Some(log.split_once(words)?.1.split_once("/ (process")?.0.to_owned())
+    };
+    let edge = poll_until("the edge node", async || log_after("started an edge node in us-east: ")).await;
+    let guest = Client::new(&edge);
+    poll_until("a response from a full node", async || {
+        (guest.get("/v1/events").await.status == 200).then_some(())
+    })
+    .await;
+    poll_until("the queue to shrink", async || {
+        demo.log_tail().contains("stopped the edge node").then_some(())
+    })
+    .await;
+    assert!(TcpListener::bind(edge.trim_start_matches("http://")).is_ok(), "the edge node has exited");
     demo.terminate().unwrap();
 }

@@ -55,8 +55,9 @@ export class Counter {
       aside(office.venue.name, office.branch, office.duty === "clerk" && office.you),
       this.connectivity,
       make("div", { class: "row" }, this.find, button(t("till-receipts"), () => listReceipts(this), { key: "J" }), button(t("till-menu"), () => menu(this), { key: "M" })));
-    const { testMode } = document.body.dataset;
-    const testNotice = testMode ? [make("p", { class: "test-mode", "data-testid": "sandbox-notice" }, testMode)] : [];
+    const { testMode, demo } = document.body.dataset;
+    const demoLink = demo ? [" ", make("a", { href: "/demo", "data-testid": "demo-link" }, demo)] : [];
+    const testNotice = testMode ? [make("p", { class: "test-mode", "data-testid": "sandbox-notice" }, testMode, ...demoLink)] : [];
     document.body.replaceChildren(make("main", { class: "till" }, ...testNotice, bar, this.troubles, this.notices, this.desk));
     till.onChange = () => this.#showTill();
     basket.onChange = () => {

@@ -20,6 +20,7 @@ struct TillPage {
     texts: Texts,
     site_name: String,
     is_test_mode: bool,
+    is_demo: bool,
     /// This node's id, if it is a box office.
     box_office: Option<String>,
     /// Whether this node has a printer, card terminal or signer, which work only while it sells.
@@ -44,6 +45,7 @@ pub(crate) async fn show_till(
         texts: Texts::for_language(language),
         site_name: Branding::for_site(&app.selling).name,
         is_test_mode: app.is_test_mode(),
+        is_demo: crate::demo::is_enabled(),
         box_office: app.is_box_office().then(|| app.geo.local_node_id().to_string()),
         has_devices: !app.settings.tills.is_empty(),
         assets: assets::url_prefix(),

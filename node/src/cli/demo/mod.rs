@@ -1,6 +1,8 @@
-//! `marquee demo`: a cluster of three nodes, the sandbox gateway and a catalog, on this machine.
+//! `marquee demo`: a cluster of three nodes and a box office, the sandbox gateway and a catalog, on this machine.
 
+mod box_office;
 mod customer;
+mod edge;
 mod gift_cards;
 mod history;
 mod ports;
@@ -20,7 +22,8 @@ use std::process::ExitCode;
 use marquee_config::Settings;
 use marquee_mail::MailCatcher;
 use marquee_pages::demo::{
-    CLERK_EMAIL, CUSTOMER_EMAIL, GIFT_CARD_CODE, OPERATOR_EMAIL, ORGANIZER_EMAIL, PASSWORD, PROMO_CODE,
+    CLERK_EMAIL, CLERK_NAME, CUSTOMER_EMAIL, GIFT_CARD_CODE, OPERATOR_EMAIL, ORGANIZER_EMAIL, PASSWORD,
+    PROMO_CODE,
 };
 use marquee_services::accounts::NewAccount;
 use marquee_services::accounts::{Error, create_account};
@@ -28,8 +31,11 @@ use marquee_state::accounts::{self, Password, Role};
 use serde::Serialize;
 use tokio::net::TcpListener;
 
+pub(super) use self::box_office::follow_outages;
+use self::edge::EdgeUrl;
 pub(super) use self::setup::SetupStep;
-pub(super) use self::three_nodes::restart_command;
+pub(super) use self::three_nodes::enable_tour;
+use super::cluster::printed_commands::shell_quote;
 use super::{CliError, DemoArguments, import, output};
 use crate::node::Node;
 
@@ -45,12 +51,13 @@ const DEMO_ACCOUNTS: [(Role, &str, &str, &str); 5] = [
     (Role::Operator, OPERATOR_EMAIL, "Opal Operator", "10001"),
 ];
 const CUSTOMER_NAME: &str = "Dana Demo";
-const CLERK_NAME: &str = "Bo Office";
 
 /// JSON output of the command.
 #[derive(Serialize)]
 struct DemoOutput {
+    /// The full nodes.
     nodes: Vec<DemoNodeOutput>,
+    box_offices: Vec<DemoNodeOutput>,
     gateway: String,
     mail: String,
     accounts: Vec<DemoAccountOutput>,
@@ -75,6 +82,9 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     if let Some(step) = arguments.setup_step {
         return setup::run_step(step, arguments);
     }
+    if let Some(count) = arguments.edge_nodes {
+        return edge::request_count(&arguments.data, count);
+    }
     if let Some(address) = arguments.listen.map(|listen| listen.ip()).filter(|ip| !ip.is_loopback()) {
         output::notice(&format!(
             "Warning: anyone who can reach {address} can sign in to this demo as its operator, because \
@@ -86,6 +96,20 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
 
 fn settings() -> Result<Settings, CliError> {
     Settings::parse(SETTINGS_TOML, "config/demo.toml").map_err(|error| CliError::usage(error.to_string()))
+}
+
+/// Returns this program as a shell word, because it may not be in the `PATH`.
+fn quoted_program() -> String {
+    shell_quote(&std::env::current_exe().unwrap_or_else(|_unknown| "marquee".into()).to_string_lossy())
+}
+
+/// Returns the shell command that prints the cluster's status, from any working directory.
+fn status_command(node_url: &str) -> String {
+    let node = shell_quote(node_url);
+    format!(
+        "{} cluster status --node {node} --email {OPERATOR_EMAIL} --password {PASSWORD}",
+        quoted_program()
+    )
 }
 
 /// Starts the mail catcher, serving its web page on a free port.
@@ -153,16 +177,16 @@ impl DemoOutput {
                 password: PASSWORD,
             })
             .collect();
-        Self { nodes, gateway, mail, accounts }
+        Self { nodes, box_offices: Vec::new(), gateway, mail, accounts }
     }
 
     /// Prints the output, and starts the simulated on-sale if it was requested.
-    fn announce(&self, arguments: &DemoArguments) {
+    fn announce(&self, arguments: &DemoArguments, edge_url: EdgeUrl) {
         self.print(arguments);
         if arguments.rush
             && let Some(node) = self.nodes.first()
         {
-            tokio::spawn(rush::run(node.http.clone()));
+            tokio::spawn(rush::run(node.http.clone(), edge_url));
         }
     }
 
@@ -172,13 +196,19 @@ impl DemoOutput {
         }
         let mut text = String::from("Marquee is ready.\n\n");
         if let Some(node) = self.nodes.first() {
-            text.push_str(&format!("Start here, with six things to try: {}/demo\n\n", node.http));
+            text.push_str(&format!("Start here, with things to try: {}/demo\n\n", node.http));
         }
         if let [node] = self.nodes.as_slice() {
             text.push_str(&format!("  Pages     {}/\n  API       {}/docs\n", node.http, node.http));
         } else {
             for node in &self.nodes {
                 text.push_str(&format!("  {:<9} {}/   (process {})\n", node.region, node.http, node.pid));
+            }
+            for node in &self.box_offices {
+                text.push_str(&format!(
+                    "  Cinema    {}/till   (its box office, process {})\n",
+                    node.http, node.pid
+                ));
             }
             text.push('\n');
         }
@@ -200,6 +230,10 @@ impl DemoOutput {
                 GIFT_CARD_CODE,
                 gift_cards::PASS_CODE
             ));
+        }
+        // The last node, because the next command kills the first.
+        if let Some(node) = self.nodes.last() {
+            text.push_str(&format!("\nShow the cluster's status:\n  {}\n", status_command(&node.http)));
         }
         if self.nodes.len() > 1 {
             text.push_str(

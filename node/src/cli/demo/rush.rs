@@ -1,5 +1,7 @@
 //! `marquee demo --rush`: an on-sale with a waiting room and simulated buyers, who use the demo's HTTP API.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use axum::http::{Request, header};
@@ -13,6 +15,7 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
+use super::edge::EdgeUrl;
 use super::{ORGANIZER_EMAIL, PASSWORD};
 use crate::cli::{CliError, output};
 
@@ -32,6 +35,9 @@ const SETUP_ATTEMPTS: u32 = 20;
 struct DemoApi {
     http: Client<HttpConnector, Full<Bytes>>,
     url: String,
+    edge_url: EdgeUrl,
+    /// The number of polls that the edge node has answered.
+    edge_polls: Arc<AtomicU32>,
 }
 
 #[derive(Clone)]
@@ -41,8 +47,9 @@ struct Show {
 }
 
 /// Stages the on-sale at the demo node with this URL. Reports to standard error, so `--json` stays one line.
-pub(super) async fn run(url: String) {
-    let api = DemoApi { http: Client::builder(TokioExecutor::new()).build_http(), url };
+pub(super) async fn run(url: String, edge_url: EdgeUrl) {
+    let http = Client::builder(TokioExecutor::new()).build_http();
+    let api = DemoApi { http, url, edge_url, edge_polls: Arc::default() };
     let show = match create_show(&api).await {
         Ok(show) => show,
         Err(error) => return output::notice(&format!("Failed to set up the rush: {}", error.words)),
@@ -59,6 +66,10 @@ pub(super) async fn run(url: String) {
     }
     let orders = buyers.join_all().await.into_iter().filter(|result| matches!(result, Ok(Ok(())))).count();
     output::notice(&format!("The rush is over: {orders} of {BUYERS} simulated buyers placed an order."));
+    let polls = api.edge_polls.load(Ordering::Relaxed);
+    if polls > 0 {
+        output::notice(&format!("The edge node answered {polls} of their requests while they waited."));
+    }
 }
 
 async fn create_show(api: &DemoApi) -> Result<Show, CliError> {
@@ -102,7 +113,7 @@ async fn queue_and_buy(api: DemoApi, show: Show, number: u32) -> Result<(), CliE
         let seconds = place["poll_after_seconds"].as_u64().unwrap_or(1);
         sleep(Duration::from_secs(seconds)).await;
         let poll = json!({"token": place["token"]});
-        place = api.send("POST", &queue, &[], &poll).await?;
+        place = api.poll_queue(&queue, &poll).await?;
     }
     let order = json!({
         "performance_id": show.performance, "best_available": {"quantity": 2},
@@ -114,6 +125,18 @@ async fn queue_and_buy(api: DemoApi, show: Show, number: u32) -> Result<(), CliE
 }
 
 impl DemoApi {
+    /// Prefers the edge node, and falls back to the full node as a load balancer would.
+    async fn poll_queue(&self, path: &str, body: &Value) -> Result<Value, CliError> {
+        let edge = self.edge_url.lock().clone().map(|url| Self { url, ..self.clone() });
+        if let Some(edge) = edge
+            && let Ok(response) = edge.send("POST", path, &[], body).await
+        {
+            self.edge_polls.fetch_add(1, Ordering::Relaxed);
+            return Ok(response);
+        }
+        self.send("POST", path, &[], body).await
+    }
+
     /// Sends an organizer's request, and retries it with the same idempotency key.
     async fn set_up(&self, method: &str, path: &str, bearer: &str, body: &Value) -> Result<Value, CliError> {
         let key = format!("demo-{:032x}", u128::from_be_bytes(marquee_state::keys::random_bytes()));

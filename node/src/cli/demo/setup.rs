@@ -1,9 +1,10 @@
-//! The setup of the three-node demo. The first start creates the cluster, joins two nodes and loads the catalog.
-//! Later starts bring the sample data up to date.
+//! The setup of the three-node demo. The first start creates the cluster, joins two nodes, loads the catalog and
+//! moves the cinema to its box office. Later starts bring the sample data up to date.
 //!
 //! Each step opens its nodes in a child process. A closed node releases its cluster port only when its last
 //! background task has ended, but a process that has exited holds no port and no file lock.
 
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Duration;
 
@@ -18,8 +19,8 @@ use marquee_state::directory;
 use marquee_state::secret_files::SecretFiles;
 use tokio::time::Instant;
 
-use super::three_nodes::{POLL_INTERVAL, config_files};
-use super::{DemoArguments, add_sample_data, create_demo_accounts, warn_if_incomplete};
+use super::three_nodes::{FULL_NODES, POLL_INTERVAL, config_files};
+use super::{DemoArguments, add_sample_data, box_office, create_demo_accounts, warn_if_incomplete};
 use crate::cli::cluster::bootstrap::describe_joining_node;
 use crate::cli::{CliError, build_runtime, load_settings, logging};
 use crate::node::Node;
@@ -36,11 +37,21 @@ pub(in crate::cli) enum SetupStep {
     Refresh,
 }
 
+/// Returns whether the demo has a box office, or gets one from this start.
+pub(super) fn has_box_office(arguments: &DemoArguments) -> bool {
+    let is_first_start = !marker_file(&arguments.data).exists();
+    box_office::config_file(&arguments.data).exists() || (is_first_start && !arguments.empty)
+}
+
+fn marker_file(data: &Path) -> PathBuf {
+    config_files(data)[0].with_file_name("demo-is-set-up")
+}
+
 /// Sets up the nodes whose configuration files are in the data directory, skipping what is already done.
 pub(super) async fn set_up(arguments: &DemoArguments) -> Result<(), CliError> {
-    let marker = config_files(&arguments.data)[0].with_file_name("demo-is-set-up");
+    let marker = marker_file(&arguments.data);
     if marker.exists() {
-        if !arguments.empty {
+        if !arguments.empty || has_box_office(arguments) {
             warn_if_incomplete(spawn_step("refresh", arguments).await);
         }
         return Ok(());
@@ -72,7 +83,8 @@ pub(super) fn run_step(step: SetupStep, arguments: &DemoArguments) -> Result<Exi
         _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
         std::process::exit(1);
     });
-    let files = config_files(&arguments.data);
+    let mut files = config_files(&arguments.data).to_vec();
+    files.extend(Some(box_office::config_file(&arguments.data)).filter(|file| file.exists()));
     let mut settings = files.iter().map(|file| load_settings(file)).collect::<Result<Vec<_>, _>>()?;
     // The import keeps the machine busy, which would cause elections with the shorter timeouts.
     settings.iter_mut().for_each(|settings| settings.cluster.replication.wan = true);
@@ -103,15 +115,20 @@ async fn form_cluster(settings: &[Settings], arguments: &DemoArguments) -> Resul
     let mut nodes = vec![open(&settings[0]).await?];
     wait_until(&nodes, |node| !node.app().replica.context().views.current().nodes().is_empty()).await?;
     for joining in &settings[1..] {
-        join_cluster(&nodes[0], joining).await?;
+        Box::pin(join_cluster(&nodes[0], joining)).await?;
     }
     for joining in &settings[1..] {
         nodes.push(open(joining).await?);
     }
     // Wait for three voters, so that all later writes are replicated to every node.
-    wait_until(&nodes, |node| node.app().replica.group().members().voters.len() == settings.len()).await?;
+    wait_until(&nodes[..FULL_NODES], |node| node.app().replica.group().members().voters.len() == FULL_NODES)
+        .await?;
     retry(READY_TIMEOUT, async || create_demo_accounts(&nodes[0]).await).await?;
     retry(READY_TIMEOUT, async || add_sample_data(&nodes[0], arguments).await).await?;
+    if let Some(office) = nodes.get(FULL_NODES).filter(|_office| !arguments.empty) {
+        retry(READY_TIMEOUT, async || box_office::assign_cinema(&nodes[0], office).await).await?;
+        wait_until(&nodes, box_office::has_cinema_moved).await?;
+    }
     for node in nodes {
         node.close().await?;
     }
@@ -122,7 +139,13 @@ async fn refresh(settings: &[Settings], arguments: &DemoArguments) -> Result<(),
     let open =
         |settings: &Settings| Box::pin(Node::open(settings.clone(), settings.http.listen.socket_addr()));
     let nodes = try_join_all(settings.iter().map(open)).await?;
-    let refreshed = retry(REFRESH_TIMEOUT, async || add_sample_data(&nodes[0], arguments).await).await;
+    let refreshed = retry(REFRESH_TIMEOUT, async || {
+        if let Some(office) = nodes.get(FULL_NODES) {
+            box_office::update_staff_url(&nodes[0], office).await?;
+        }
+        add_sample_data(&nodes[0], arguments).await
+    })
+    .await;
     try_join_all(nodes.into_iter().map(Node::close)).await?;
     refreshed
 }
@@ -147,7 +170,12 @@ async fn join_cluster(member: &Node, settings: &Settings) -> Result<(), CliError
     let replica = &member.app().replica;
     let token = JoinToken::generate(net.belonging.identity().fingerprint())?;
     let expires_ms = replica.now_ms() + 60_000;
-    let issue = directory::Command::IssueToken { hash: token.secret_hash(), expires_ms };
+    let hash = token.secret_hash();
+    let issue = if settings.node.name.to_string() == box_office::NAME {
+        directory::Command::IssueOfficeToken { hash, expires_ms }
+    } else {
+        directory::Command::IssueToken { hash, expires_ms }
+    };
     replica.submit_directory(None, issue).await??;
     let facts = describe_joining_node(settings, net.address)?;
     join_protocol::join(settings, facts, net.address, &token).await?;

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use marquee_config::{ExtendedSettings, Mail, MailServer, PublicUrl};
 
+use super::edge::EdgeUrl;
 use super::ports::Listeners;
 use super::{
     DemoArguments, DemoNodeOutput, DemoOutput, MAIL_FROM, add_sample_data, create_demo_accounts, settings,
@@ -49,7 +50,8 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
             http: format!("http://{address}"),
             pid: std::process::id(),
         };
-        DemoOutput::new(vec![told], sandbox.base_url(), catcher.url()).announce(arguments);
+        DemoOutput::new(vec![told], sandbox.base_url(), catcher.url())
+            .announce(arguments, EdgeUrl::default());
         let status = serve_until_shutdown(node, listener, asked).await;
         sandbox.stop().await;
         status

@@ -3,10 +3,10 @@
 use marquee_ledger::office::member::{ClerkPermissions, OfficeRole};
 use marquee_ledger::{OfficeId, VenueId};
 use marquee_services::office::clerk_offices::find_clerk_venues;
-use marquee_services::office::members;
-use marquee_state::accounts::{Claims, EmailAddress, SessionId};
+use marquee_services::office::{members, staff};
+use marquee_state::accounts::{Claims, EmailAddress, Password, SessionId};
 
-use super::{CLERK_EMAIL, CLERK_NAME};
+use super::{CLERK_EMAIL, CLERK_NAME, PASSWORD};
 use crate::cli::CliError;
 use crate::node::Node;
 
@@ -24,7 +24,10 @@ pub(super) async fn enroll_clerk(node: &Node, venue: VenueId) -> Result<(), CliE
     let (replica, claims) = (&node.app().replica, claims_for(node, CLERK_EMAIL).await?);
     if find_clerk_venues(replica, &claims, vec![venue.partition()]).await.found.is_empty() {
         let office = OfficeId::for_venue(venue.partition());
-        let role = OfficeRole::Clerk { account: Some(claims.account), password: None };
+        // An account cannot sign in while the box office is offline.
+        let hash = node.app().passwords.hash(Password::new(PASSWORD)).await?;
+        let password = staff::encode_password_hash(&hash);
+        let role = OfficeRole::Clerk { account: Some(claims.account), password };
         members::add(replica, None, office, CLERK_NAME.to_owned(), role, ClerkPermissions::ALL, None).await?;
     }
     Ok(())

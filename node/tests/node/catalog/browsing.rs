@@ -166,5 +166,7 @@ async fn a_sandbox_installation_has_no_demo_page() {
     let home = browser.get("/").await;
     assert!(body_text(&home).contains("sandbox-notice") && !body_text(&home).contains("/demo"));
     assert_eq!(browser.get("/demo").await.status, 404);
+    let form = browser.get("/sign-in").await;
+    assert_eq!(browser.submit(&form, "/demo", &[("disconnect", "true")]).await.status, 404);
     show.close().await;
 }

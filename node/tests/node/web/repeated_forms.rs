@@ -147,7 +147,7 @@ const REPLAYED: &[&str] = &[
 ];
 
 /// Forms that must be replayed too, but that no node test submits successfully.
-const UNTESTED: &[&str] = &["/organizer/venues/{id}/accounting-periods"];
+const UNTESTED: &[&str] = &["/demo", "/organizer/venues/{id}/accounting-periods"];
 
 /// Forms whose second submission may get another response. None of them may create something or move money.
 const NOT_REPLAYED: &[&str] = &[

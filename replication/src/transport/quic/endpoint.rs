@@ -5,7 +5,8 @@ use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use quinn::crypto::{CryptoError, HmacKey};
@@ -27,12 +28,13 @@ const CONNECTION_ID_BYTES: usize = 8;
 const PACKET_BYTES_MIN: usize = 21;
 const QUIC_VERSION_1: [u8; 4] = [0, 0, 0, 1];
 
-/// Binds the socket and creates the endpoint on it.
+/// Binds the socket and creates the endpoint on it. The socket drops all datagrams while `is_offline` is set.
 pub(super) fn open(
     listen: SocketAddr,
     identity: &NodeIdentity,
     server: ServerConfig,
     counters: &Arc<QuicCounters>,
+    is_offline: Arc<AtomicBool>,
 ) -> io::Result<Endpoint> {
     let ids = ConnectionIds::from_identity(identity);
     // Derive the stateless reset key from the node's key. A restarted node can then reset its peers' old
@@ -42,7 +44,7 @@ pub(super) fn open(
     config.cid_generator(move || Box::new(ids));
     let runtime = Arc::new(TokioRuntime);
     let socket = runtime.wrap_udp_socket(UdpSocket::bind(listen)?)?;
-    let socket = Arc::new(CountingSocket { socket, ids, counters: Arc::clone(counters) });
+    let socket = Arc::new(CountingSocket { socket, ids, counters: Arc::clone(counters), is_offline });
     Endpoint::new_with_abstract_socket(config, Some(server), socket, runtime)
 }
 
@@ -121,6 +123,7 @@ struct CountingSocket {
     socket: Arc<dyn AsyncUdpSocket>,
     ids: ConnectionIds,
     counters: Arc<QuicCounters>,
+    is_offline: Arc<AtomicBool>,
 }
 
 impl AsyncUdpSocket for CountingSocket {
@@ -129,7 +132,7 @@ impl AsyncUdpSocket for CountingSocket {
     }
 
     fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
-        self.socket.try_send(transmit)
+        if self.is_offline.load(Ordering::Relaxed) { Ok(()) } else { self.socket.try_send(transmit) }
     }
 
     fn poll_recv(
@@ -138,6 +141,9 @@ impl AsyncUdpSocket for CountingSocket {
         bufs: &mut [IoSliceMut<'_>],
         meta: &mut [RecvMeta],
     ) -> Poll<io::Result<usize>> {
+        while self.is_offline.load(Ordering::Relaxed) {
+            ready!(self.socket.poll_recv(cx, bufs, meta))?;
+        }
         let received = self.socket.poll_recv(cx, bufs, meta);
         if let Poll::Ready(Ok(count)) = received {
             let stray = bufs.iter().zip(meta.iter()).take(count).map(|(buffer, meta)| {

@@ -99,6 +99,7 @@ pub enum BindError {
 pub struct QuicTransport {
     inner: Arc<TransportState>,
     address: SocketAddr,
+    is_offline: Arc<AtomicBool>,
 }
 
 impl QuicTransport {
@@ -138,8 +139,10 @@ impl QuicTransport {
 
         let counters = Arc::new(QuicCounters::default());
         let listen = |source| BindError::Listen { address: options.listen, source };
+        let is_offline = Arc::new(AtomicBool::new(false));
         let endpoint =
-            endpoint::open(options.listen, &identity.identity(), server, &counters).map_err(listen)?;
+            endpoint::open(options.listen, &identity.identity(), server, &counters, Arc::clone(&is_offline))
+                .map_err(listen)?;
         let address = endpoint.local_addr().map_err(listen)?;
         let inner = Arc::new(TransportState {
             node: identity.node(),
@@ -164,13 +167,19 @@ impl QuicTransport {
         inner.spawn(accept::accept_connections(Arc::clone(&inner)));
         // Not a tracked task: closing the transport must not wait for its next round.
         tokio::spawn(unused::retire_unused_connections(Arc::downgrade(&inner), inner.options.keep_alive));
-        Ok(Arc::new(Self { inner, address }))
+        Ok(Arc::new(Self { inner, address, is_offline }))
     }
 
     /// Returns the socket address that the transport listens on.
     #[must_use]
     pub const fn local_addr(&self) -> SocketAddr {
         self.address
+    }
+
+    /// Simulates an outage of this node's network link: while offline, the socket silently drops all datagrams in both
+    /// directions.
+    pub fn simulate_outage(&self, is_offline: bool) {
+        self.is_offline.store(is_offline, Ordering::Relaxed);
     }
 
     /// Sets the socket addresses of a peer's host name. Connection attempts try them in turn, and then the one from
