@@ -132,7 +132,7 @@ test("take the cinema offline", async () => {
 
   await press("Disconnect");
   await card.getByText("The box office is offline").waitFor();
-  assert.match(status().stdout, /box-office/);
+  assert.match(status().stdout, /box-office-offline/);
   await card.getByRole("button", { name: "Open the till" }).click();
   const { booking } = await sellAtTill();
   await page.getByTestId("demo-link").click();

@@ -19,7 +19,7 @@ use super::{CINEMA_KEY, Tour, outage_file, venue_by_key};
 use crate::web::visit::{PageContext, PostedForm, redirect_to};
 
 /// The longest wait for this node to detect that the box office has gone or returned.
-const DETECTION_TIMEOUT: Duration = Duration::from_secs(15);
+const DETECTION_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The state of the cinema's box office node.
@@ -27,6 +27,7 @@ pub(super) struct BoxOffice {
     /// Whether it owns the cinema. A manager can close it.
     pub(super) is_open: bool,
     pub(super) is_disconnected: bool,
+    /// As in the shop, a node that is only suspected of having failed counts as alive.
     pub(super) is_alive: bool,
     /// The next screening that is on sale.
     pub(super) screening: Option<PerformanceId>,
@@ -50,7 +51,7 @@ impl BoxOffice {
         Some(Self {
             is_open: status.state == BoxOfficeState::Open,
             is_disconnected: outage_file()?.exists(),
-            is_alive: app.net.as_ref()?.is_alive(status.node),
+            is_alive: app.net.as_ref()?.liveness(status.node).is_some_and(|state| state.is_active()),
             screening: screening.map(|screening| screening.id),
         })
     }

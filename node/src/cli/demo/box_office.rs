@@ -76,7 +76,7 @@ pub(super) fn has_cinema_moved(node: &Node) -> bool {
     let context = node.app().replica.context();
     let status =
         cinema_number(node).and_then(|venue| context.assignments().status(&context.views.current(), venue));
-    status.is_some_and(|status| status.is_assigned && status.state == BoxOfficeState::Open)
+    status.is_some_and(|status| status.last_switch.is_some() && status.state == BoxOfficeState::Open)
 }
 
 fn cinema_number(node: &Node) -> Option<u32> {
