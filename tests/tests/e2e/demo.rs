@@ -134,20 +134,18 @@ async fn the_demos_rush_starts_and_stops_an_edge_node() {
     let folder = create_temp_dir();
     let data = folder.path().join("data");
     let (demo, _url) = start(marquee(), &data, "--empty --rush --listen 127.0.0.1:0");
-    let log_after = |words: &str| {
-        let log = fs::read_to_string(data.with_extension("log")).unwrap();
-        Some(log.split_once(words)?.1.split_once("/ (process")?.0.to_owned())
-    };
-    let edge = poll_until("the edge node", async || log_after("started an edge node in us-east: ")).await;
+    let log = || fs::read_to_string(data.with_extension("log")).unwrap();
+    let edge = poll_until("the edge node", async || {
+        Some(log().split_once("started an edge node in us-east: ")?.1.split_once("/ (")?.0.to_owned())
+    })
+    .await;
     let guest = Client::new(&edge);
-    poll_until("a response from a full node", async || {
-        (guest.get("/v1/events").await.status == 200).then_some(())
-    })
-    .await;
-    poll_until("the queue to shrink", async || {
-        demo.log_tail().contains("stopped the edge node").then_some(())
-    })
-    .await;
+    let events = async || guest.get("/v1/events").await.body["items"].get(0).cloned();
+    let event = poll_until("the event, through the edge node", events).await;
+    // The queue drains at a fixed rate, which takes too long for a single timeout.
+    let queue = format!("/v1/performances/{}/queue", event["next_performance"]["id"].as_str().unwrap());
+    poll_until("the draw", async || guest.get(&queue).await.body["seed"].is_string().then_some(())).await;
+    poll_until("the queue to shrink", async || log().contains("stopped the edge node").then_some(())).await;
     assert!(TcpListener::bind(edge.trim_start_matches("http://")).is_ok(), "the edge node has exited");
     demo.terminate().unwrap();
 }
