@@ -106,6 +106,9 @@ async fn serve(
     if let Some((net, source)) = node.net().zip(source) {
         net.settings_source.get_or_init(|| source);
     }
+    if let Some(net) = node.net() {
+        super::demo::follow_outages(net);
+    }
     let url = public_url(&node.app().settings, address);
     tracing::info!(%address, url, "ready");
     if stop_with_input {
@@ -187,8 +190,8 @@ pub(super) async fn serve_until_shutdown(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Stops the node when standard input closes. Uses its own thread, because the read cannot be cancelled.
-fn stop_at_end_of_input(stopping: CancellationToken) {
+/// Cancels `stopping` when standard input closes. Uses its own thread, because the read cannot be cancelled.
+pub(super) fn stop_at_end_of_input(stopping: CancellationToken) {
     std::thread::spawn(move || {
         let mut input = std::io::stdin().lock();
         // Discard the input, and treat an error as its end.
