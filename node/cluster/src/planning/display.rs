@@ -34,9 +34,15 @@ impl PlanStep {
         }
     }
 
-    /// Describes the step for an operator.
+    /// Describes the step for an operator, with venues by their numbers.
     #[must_use]
     pub fn describe(&self, view: &DirectoryView) -> String {
+        self.describe_with_venues(view, &|venue| venue.to_string())
+    }
+
+    /// Like [`describe`](Self::describe), with the `label` of a venue in place of its number.
+    #[must_use]
+    pub fn describe_with_venues(&self, view: &DirectoryView, label: &dyn Fn(u32) -> String) -> String {
         let name = |node: NodeId| format_node(view, node);
         match *self {
             Self::Rests(node) => format!("{} gets no new leader roles or replicas.", name(node)),
@@ -74,11 +80,12 @@ impl PlanStep {
                 name(right)
             ),
             Self::Transfers { venue, from, to } => {
-                format!("Venue {venue} moves from {from} to {to}; sales pause for the handover.")
+                format!("Venue {} moves from {from} to {to}; sales pause for the handover.", label(venue))
             }
             Self::Seizes { venue, from, to, by } => format!(
-                "Venue {venue} is taken over from {from} by {to}, using the replica on {}. {from} stops \
+                "Venue {} is taken over from {from} by {to}, using the replica on {}. {from} stops \
                  selling it as soon as it reconnects.",
+                label(venue),
                 name(by)
             ),
             Self::Moves { group, from: None, to } => format!("{} becomes the leader of {group}.", name(to)),

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::status_types::PlanStepBody;
-use super::venue_moves::resolve_venue_number;
+use super::venue_names::{resolve_venue_number, venue_label};
 use super::{OperatorContext, PathName};
 use crate::extract::{Caller, Json};
 use crate::problem::Problem;
@@ -134,8 +134,9 @@ pub(super) async fn unassign_venue(
     tracing::info!(account = %operator.by.account, venue, "operator ended an assignment");
     let warning = app.offline_node(OfficeId::for_venue(venue)).map(|node| {
         let words = format!(
-            "The box office {node} still owns venue {venue}, so online sales depend on it. To change that, run \
-             `marquee cluster move {venue} --to NODE`."
+            "The box office {node} still owns venue {}, so online sales depend on it. To change that, run \
+             `marquee cluster move {venue} --to NODE`.",
+            venue_label(&app, venue)
         );
         PlanStepBody::with_text("box-office-owns-venue", words)
     });
@@ -162,8 +163,9 @@ pub(super) async fn suspend_assignment(
     }
     Ok(app.replica.context().assignments().office_of(venue).map(|node| {
         let words = format!(
-            "This suspends the assignment of venue {venue} to its box office. To resume it, run \
-                 `marquee cluster assign {venue} --to {node}`."
+            "This suspends the assignment of venue {} to its box office. To resume it, run \
+                 `marquee cluster assign {venue} --to {node}`.",
+            venue_label(app, venue)
         );
         PlanStepBody::with_text("assignment-suspended", words)
     }))

@@ -25,7 +25,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::status_types::{CatalogChange, ConflictBody, ConflictSeat, ConflictsBody};
-use super::venue_moves::resolve_venue_number;
+use super::venue_names::resolve_venue_number;
 use super::{OperatorContext, PathName};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, Json, Query};

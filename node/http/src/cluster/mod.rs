@@ -25,6 +25,7 @@ pub mod status_types;
 mod takeover;
 mod takeover_drill;
 mod venue_moves;
+mod venue_names;
 mod write_off;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -480,6 +481,6 @@ impl<'a> OperatorContext<'a> {
             self.app.replica.submit_directory(key.key(), command).await??;
             tracing::info!(account = %self.by.account, command = told, "{what}");
         }
-        Ok(axum::Json(ChangePlanBody::new(plan, &self.view, !is_plan)))
+        Ok(axum::Json(ChangePlanBody::new(plan, self, !is_plan)))
     }
 }

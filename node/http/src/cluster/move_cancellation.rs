@@ -19,8 +19,9 @@ use super::OperatorContext;
 use super::status_types::{ChangePlanBody, PlanStepBody};
 use super::takeover::TakeoverForm;
 use super::venue_moves::VenueMoveQuery;
-use crate::kinds;
+use super::venue_names::venue_label;
 use crate::problem::Problem;
+use crate::{App, kinds};
 
 /// How long a response waits for the source to take a venue back. The source continues afterward.
 const TAKE_BACK_WAIT: Duration = Duration::from_secs(30);
@@ -51,7 +52,7 @@ impl OperatorContext<'_> {
         if let Some(MoveDecision::HandOver(handover)) = decision {
             self.check_is_offline_office(placement, destination)?;
             if query.plan {
-                return Ok(takeover_body(placement, destination, false));
+                return Ok(takeover_body(self.app, placement, destination, false));
             }
             if !query.accept_loss {
                 return Err(Problem::new(kinds::LOSS_NOT_ACCEPTED).detail(format!(
@@ -67,7 +68,8 @@ impl OperatorContext<'_> {
             tracing::info!(account = %self.by.account, venue, "operator canceled a venue move");
         }
         let words = format!(
-            "The move of venue {venue} to {destination} is canceled, and the venue stays in {group}."
+            "The move of venue {} to {destination} is canceled, and the venue stays in {group}.",
+            venue_label(self.app, venue)
         );
         let step =
             PlanStepBody { to: Some(group.to_string()), ..PlanStepBody::with_text("move-canceled", words) };
@@ -94,7 +96,8 @@ impl OperatorContext<'_> {
         }
         let words = format!(
             "The box office of {group} is offline, so the cancellation is pending. When it reconnects, the move of venue \
-             {venue} to {destination} is canceled. If the venue is handed over first, it moves back to {group}."
+             {} to {destination} is canceled. If the venue is handed over first, it moves back to {group}.",
+            venue_label(self.app, venue)
         );
         // The step has no destination, because clients wait for the venue to arrive there.
         let step = PlanStepBody {
@@ -163,7 +166,7 @@ impl OperatorContext<'_> {
             }
             sleep(POLL_INTERVAL).await;
         }
-        Ok(takeover_body(placement, destination, true))
+        Ok(takeover_body(self.app, placement, destination, true))
     }
 }
 
@@ -174,10 +177,10 @@ fn too_late_to_cancel(destination: GroupId) -> Problem {
     ))
 }
 
-fn takeover_body(placement: Placement, destination: GroupId, decided: bool) -> ChangePlanBody {
+fn takeover_body(app: &App, placement: Placement, destination: GroupId, decided: bool) -> ChangePlanBody {
     let words = format!(
         "Venue {} is taken over from {destination}, which may already have sold tickets. Its online sales are paused.",
-        placement.venue
+        venue_label(app, placement.venue)
     );
     let step = PlanStepBody {
         from: Some(destination.to_string()),

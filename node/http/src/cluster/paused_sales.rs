@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 
 use super::PathName;
 use super::status_types::{GroupReopeningBody, SalesReopeningBody};
-use super::venue_moves::resolve_venue_number;
+use super::venue_names::resolve_venue_number;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, IdempotencyKey};
 use crate::problem::Problem;

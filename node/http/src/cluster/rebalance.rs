@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::status_types::{ChangePlanBody, PlanStepBody};
+use super::venue_names::venue_label;
 use super::{OperatorContext, PathName, parse_group_id};
 use crate::extract::Caller;
 use crate::problem::Problem;
@@ -136,11 +137,14 @@ impl OperatorContext<'_> {
     pub(super) async fn check_venue_is_idle(&self, venue: u32) -> Result<Option<PlanStepBody>, Problem> {
         let group = self.view.group_of_venue(venue);
         if self.view.groups().get(&group).is_some_and(|record| record.kind == GroupKind::Solo) {
-            let words = format!("Venue {venue} stays in {group}, because a box office sells it.");
+            let words = format!(
+                "Venue {} stays in {group}, because a box office sells it.",
+                venue_label(self.app, venue)
+            );
             return Ok(Some(group_step("box-office", group, words)));
         }
         let active = self.app.replica.context().query(group, ActiveRoomsQuery).boxed().await?;
-        Ok(active.contains(&venue).then(|| waiting_room_warning(venue, group)))
+        Ok(active.contains(&venue).then(|| waiting_room_warning(self.app, venue, group)))
     }
 
     /// Returns the venues of shared groups that have or may have an active waiting room, with a warning for each.
@@ -159,7 +163,7 @@ impl OperatorContext<'_> {
         let (mut pinned, mut warnings) = (BTreeSet::new(), Vec::new());
         for (group, active) in responses {
             if let Some(active) = active {
-                warnings.extend(active.iter().map(|venue| waiting_room_warning(*venue, group)));
+                warnings.extend(active.iter().map(|venue| waiting_room_warning(self.app, *venue, group)));
                 pinned.extend(active);
             } else {
                 let placements = view.placements().values().filter(|placement| placement.group == group);
@@ -174,11 +178,11 @@ impl OperatorContext<'_> {
     }
 }
 
-fn waiting_room_warning(venue: u32, group: GroupId) -> PlanStepBody {
+fn waiting_room_warning(app: &App, venue: u32, group: GroupId) -> PlanStepBody {
     group_step(
         "waiting-room",
         group,
-        format!("Venue {venue} stays in {group}, because it has an active waiting room."),
+        format!("Venue {} stays in {group}, because it has an active waiting room.", venue_label(app, venue)),
     )
 }
 

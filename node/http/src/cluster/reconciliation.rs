@@ -48,5 +48,5 @@ pub(super) async fn reconcile_group(
         divergence_resolution::reconcile(app.replica.context(), group, right).await?;
         tracing::warn!(account = %office.by.account, %group, %right, "operator chose the authoritative replica of a diverged group");
     }
-    Ok(axum::Json(ChangePlanBody::new(&plan, &office.view, !query.plan)))
+    Ok(axum::Json(ChangePlanBody::new(&plan, &office, !query.plan)))
 }

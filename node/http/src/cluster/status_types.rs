@@ -7,9 +7,12 @@ pub use marquee_services::cluster::status_types::{
     ClusterStatusBody, FeedPositionBody, GroupStatusBody, HealthFinding, HoldLimitsBody, NetworkCounters,
     NodeStatusBody, ReplicaStatusBody, TakeoverBody, TranslatableMessage, VenuePlacementBody,
 };
-use marquee_state::directory::{DirectoryView, Placement};
+use marquee_state::directory::Placement;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+use super::OperatorContext;
+use super::venue_names::venue_label;
 
 /// Sales that a box office made after its venue was taken over.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -268,8 +271,9 @@ pub struct TakeoverDrillBody {
 }
 
 impl ChangePlanBody {
-    pub(super) fn new(plan: &Plan, view: &DirectoryView, decided: bool) -> Self {
+    pub(super) fn new(plan: &Plan, operator: &OperatorContext<'_>, decided: bool) -> Self {
         use marquee_cluster::planning::{PlanStep, PlanWarning};
+        let view = &operator.view;
         let node = |node: NodeId| Some(node.to_string());
         let step = |step: &PlanStep| {
             let (group, from, to) = match *step {
@@ -283,7 +287,8 @@ impl ChangePlanBody {
                 PlanStep::Reconciles { group, node: to, right } => (Some(group), node(right), node(to)),
                 PlanStep::Transfers { from, to, .. } => (None, Some(from.to_string()), Some(to.to_string())),
             };
-            let (kind, words) = (step.kind().to_owned(), step.describe(view));
+            let kind = step.kind().to_owned();
+            let words = step.describe_with_venues(view, &|venue| venue_label(operator.app, venue));
             PlanStepBody { kind, words, group: group.map(|group| group.to_string()), from, to }
         };
         let warning = |warning: &PlanWarning| {

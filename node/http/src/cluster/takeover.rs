@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use utoipa::ToSchema;
 
 use super::status_types::ChangePlanBody;
-use super::venue_moves::resolve_venue_number;
+use super::venue_names::resolve_venue_number;
 use super::{OperatorContext, PathName, PlanOnlyQuery};
 use crate::extract::{Caller, Json, Query};
 use crate::problem::Problem;
@@ -118,7 +118,7 @@ impl OperatorContext<'_> {
             plan.warnings.push(PlanWarning::AlreadySo);
         }
         if is_plan {
-            return Ok(axum::Json(ChangePlanBody::new(&plan, &self.view, false)));
+            return Ok(axum::Json(ChangePlanBody::new(&plan, self, false)));
         }
         if !form.accept_loss && !decided.is_empty() {
             let losses = plan.warnings.iter().filter(|warning| matches!(warning, PlanWarning::Loss { .. }));
@@ -130,7 +130,7 @@ impl OperatorContext<'_> {
             self.app.replica.submit_directory(None, Command::Seize { venue, to, by }).await??;
             tracing::warn!(account = %self.by.account, venue, %to, %by, "operator started a venue takeover");
         }
-        Ok(axum::Json(ChangePlanBody::new(&plan, &self.view, true)))
+        Ok(axum::Json(ChangePlanBody::new(&plan, self, true)))
     }
 
     /// Fails if the replica on `node` lacks the venue, because the takeover would wait for the box office.

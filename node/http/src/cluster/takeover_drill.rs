@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::conflicts::render_conflict;
 use super::status_types::{ChangePlanBody, TakeoverDrillBody};
-use super::venue_moves::resolve_venue_number;
+use super::venue_names::resolve_venue_number;
 use super::{OperatorContext, PathName};
 use crate::extract::Caller;
 use crate::problem::Problem;
@@ -69,7 +69,7 @@ pub(super) async fn run_takeover_drill(
     });
     tracing::info!(account = %office.by.account, venue, %by, ?violations, "operator ran a takeover drill");
     Ok(axum::Json(TakeoverDrillBody {
-        plan: ChangePlanBody::new(&plan, &office.view, false),
+        plan: ChangePlanBody::new(&plan, &office, false),
         entries_behind,
         orders,
         tickets,

@@ -7,16 +7,15 @@ use marquee_cluster::migration::pending_cancellations;
 use marquee_cluster::migration::progress::{MovePhase, MoveProgress};
 use marquee_cluster::queries::venues::MoveProgressQuery;
 use marquee_cluster::self_repair::pin_manual_change;
-use marquee_ledger::VenueId;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::cluster::{LEADER_TIMEOUT, waiting_cancellations};
 use marquee_state::directory::{Command, DirectoryView, Placement};
-use marquee_state::quoted::QuotedText;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::assignments::suspend_assignment;
 use super::status_types::{ChangePlanBody, PlanStepBody, VenueMoveBody};
+use super::venue_names::resolve_venue_number;
 use super::{OperatorContext, PathName};
 use crate::extract::{Caller, IdempotencyKey, Json, Query};
 use crate::problem::Problem;
@@ -103,7 +102,7 @@ pub(super) async fn move_venue(
     let suspension =
         if query.only_if_idle { None } else { suspend_assignment(&app, venue, query.plan).await? };
     if plan.steps.is_empty() {
-        let mut body = ChangePlanBody::new(&plan, &office.view, !query.plan);
+        let mut body = ChangePlanBody::new(&plan, &office, !query.plan);
         body.warnings.extend(suspension);
         return Ok(axum::Json(body));
     }
@@ -190,26 +189,6 @@ fn is_current(progress: &MoveProgress, placement: Placement) -> bool {
     };
     progress.epoch > placement.epoch
         || (progress.epoch == placement.epoch && placement.moving_to.is_none() && has_ended)
-}
-
-/// Resolves a venue's number, id or unique name to its number.
-pub(super) fn resolve_venue_number(app: &App, called: &str) -> Result<u32, Problem> {
-    if let Ok(id) = called.parse::<VenueId>() {
-        return Ok(id.partition());
-    }
-    if let Ok(number) = called.parse::<u32>() {
-        return Ok(number);
-    }
-    let index = app.replica.catalog_cache().read();
-    let mut named = index.venues_all().filter(|venue| venue.facts.name == called);
-    match (named.next(), named.next()) {
-        (Some(venue), None) => Ok(venue.id.partition()),
-        (Some(_), Some(_)) => Err(Problem::new(kinds::UNKNOWN_VENUE).detail(format!(
-            "Several venues are called {}. Use the venue's number or id.",
-            QuotedText(called)
-        ))),
-        (None, _) => Err(Problem::new(kinds::UNKNOWN_VENUE)),
-    }
 }
 
 impl OperatorContext<'_> {

@@ -68,7 +68,7 @@ pub(super) async fn write_off_group(
         tracing::warn!(account = %operator.by.account, %group, "operator wrote off a lost group");
     }
     let plan = Plan { steps: vec![PlanStep::WritesOff(group)], warnings: Vec::new() };
-    Ok(axum::Json(ChangePlanBody::new(&plan, &operator.view, !query.plan)))
+    Ok(axum::Json(ChangePlanBody::new(&plan, &operator, !query.plan)))
 }
 
 /// Returns the groups whose only voter is `node`, because it is a box office or has adopted the group of one.

@@ -25,14 +25,6 @@ impl ClusterStatusBody {
         self.all_findings().any(|finding| finding.code == code)
     }
 
-    pub(super) fn is_down(&self, id: &str) -> bool {
-        self.nodes.iter().any(|node| node.id == id && !matches!(node.liveness.as_str(), "alive" | "suspect"))
-    }
-
-    pub(super) fn is_box_office(&self, id: &str) -> bool {
-        self.groups.iter().any(|group| group.kind == "solo" && group.preferred == id)
-    }
-
     fn group_has(&self, group: &GroupStatusBody, code: &str) -> bool {
         self.findings.iter().any(|finding| finding.code == code && finding.group.as_ref() == Some(&group.id))
     }

@@ -42,6 +42,27 @@ pub struct ClusterStatusBody {
     pub counters: NetworkCounters,
 }
 
+impl ClusterStatusBody {
+    /// Looks up a node by its id, such as `n2`.
+    #[must_use]
+    pub fn node(&self, id: &str) -> Option<&NodeStatusBody> {
+        self.nodes.iter().find(|node| node.id == id)
+    }
+
+    /// Returns whether a node is down, stopped or not seen yet. A suspected node does not count.
+    #[must_use]
+    pub fn is_down(&self, id: &str) -> bool {
+        self.node(id).is_some_and(|node| !matches!(node.liveness.as_str(), "alive" | "suspect"))
+    }
+
+    /// Returns whether a node's own group is a solo group. A full node that got such a group in a restore does not count.
+    #[must_use]
+    pub fn is_box_office(&self, id: &str) -> bool {
+        let is_own = |group: &GroupStatusBody| group.id.strip_prefix('g') == id.strip_prefix('n');
+        self.groups.iter().any(|group| group.kind == "solo" && is_own(group))
+    }
+}
+
 /// A takeover of a venue from a box office that is in progress or has unresolved conflicts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]

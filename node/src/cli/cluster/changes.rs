@@ -68,7 +68,19 @@ pub(super) async fn submit_change(
     Ok(ExitCode::SUCCESS)
 }
 
+/// Formats a change, followed by the operator's next step.
 pub(super) fn format_change(told: &ChangePlanBody) -> String {
+    let mut text = format_steps(told);
+    text.push_str(match (told.decided, told.steps.is_empty()) {
+        (true, false) => "Follow the progress with: marquee cluster watch\n",
+        (false, false) => "Nothing was changed. Run without --plan to apply.\n",
+        (_, true) => "",
+    });
+    text
+}
+
+/// Formats a change's steps and warnings.
+pub(super) fn format_steps(told: &ChangePlanBody) -> String {
     let mut text = String::new();
     if !told.steps.is_empty() {
         text.push_str(if told.decided {
@@ -83,11 +95,6 @@ pub(super) fn format_change(told: &ChangePlanBody) -> String {
     for warning in &told.warnings {
         text.push_str(&format!("! {}\n", warning.words));
     }
-    text.push_str(match (told.decided, told.steps.is_empty()) {
-        (true, false) => "Follow the progress with: marquee cluster watch\n",
-        (false, false) => "Nothing was changed. Run without --plan to apply.\n",
-        (_, true) => "",
-    });
     text
 }
 

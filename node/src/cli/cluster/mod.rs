@@ -9,6 +9,7 @@ mod box_office_status;
 mod changes;
 mod chaos;
 pub(super) mod client;
+mod drain;
 mod drill;
 mod edge_credentials;
 mod limits;
@@ -154,6 +155,8 @@ pub(super) enum ClusterCommand {
         asking: ConnectionArgs,
     },
     /// Move leadership away from a node so that it can be stopped.
+    ///
+    /// Waits until the other nodes lead its groups. Exits with 1 after a minute without progress.
     #[command(after_help = CHANGE_EXAMPLES)]
     Drain {
         /// Node id or name.
@@ -338,7 +341,7 @@ pub(super) enum ClusterCommand {
         #[command(flatten)]
         asking: ConnectionArgs,
     },
-    /// List the venues that are assigned to box offices, and whether those are open.
+    /// List the venues that are assigned to box offices, and whether those are open and connected.
     #[command(after_help = "Example:\n  marquee cluster assignments")]
     Assignments(ConnectionArgs),
     /// Take over one or all venues of a box office that is lost or offline.
@@ -540,8 +543,8 @@ pub(super) fn run(command: ClusterCommand) -> Result<ExitCode, CliError> {
         ClusterCommand::Placements { asking } => {
             print_status_view(&asking, show::ALL_VENUES_LIMIT, show::render_placements)
         }
-        ClusterCommand::Drain { of, change } => {
-            run_change(&change, "POST", &format!("nodes/{}/drain", encode_path_segment(&of)), None)
+        ClusterCommand::Drain { of, change: ChangeArgs { plan, asking } } => {
+            with_client(&asking, async |client| drain::drain(client, &of, plan, asking.json).await)
         }
         ClusterCommand::Rejoin { of, change } => {
             run_change(&change, "POST", &format!("nodes/{}/rejoin", encode_path_segment(&of)), None)

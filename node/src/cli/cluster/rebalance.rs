@@ -1,6 +1,6 @@
 //! `marquee cluster rebalance`, which runs a plan's steps one at a time, and the list of placement rules.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::client::{OperatorClient, is_refusal};
+use super::show::{ALL_VENUES_LIMIT, venue_names};
 use super::venue_move::{MOVE_ADVICE, format_progress, move_deadline};
 use crate::cli::deadline::Deadline;
 use crate::cli::{CliError, output};
@@ -74,13 +75,18 @@ pub(super) async fn rebalance(
         if report.finished || round == ROUNDS_MAX {
             break;
         }
+        let venue_names = if json || plan.venues.is_empty() {
+            BTreeMap::new()
+        } else {
+            venue_names(&client.fetch_status(ALL_VENUES_LIMIT).await?)
+        };
         let mut obstacles = Obstacles::default();
         for step in &mut steps {
             if !is_plan {
                 obstacles.run(client, step).await;
             }
             if !json {
-                output::text(&step.describe());
+                output::text(&step.describe(&venue_names));
             }
         }
         let has_failed = steps.iter().any(|step| step.state == StepState::Failed);
@@ -157,13 +163,14 @@ impl Report {
 }
 
 impl Step {
-    fn describe(&self) -> String {
+    fn describe(&self, venue_names: &BTreeMap<u32, String>) -> String {
         let action = match &self.action {
             Action::MoveShard(RebalanceMoveBody { number, from, to }) => {
                 format!("Move account shard {number} from {from} to {to}")
             }
             Action::MoveVenue(RebalanceMoveBody { number, from, to }) => {
-                format!("Move venue {number} from {from} to {to}")
+                let name = venue_names.get(number).map(|name| format!(" {name:?}")).unwrap_or_default();
+                format!("Move venue {number}{name} from {from} to {to}")
             }
             Action::RetireGroup { group } => format!("Retire {group}"),
         };
@@ -297,8 +304,8 @@ mod tests {
             warnings: Vec::new(),
         });
         assert_eq!(
-            steps.iter().map(Step::describe).collect::<String>(),
-            "Move account shard 7 from g3 to g1.\nMove venue 7 from g3 to g1.\nRetire g3.\n"
+            steps.iter().map(|step| step.describe(&[(7, "Fox".to_owned())].into())).collect::<String>(),
+            "Move account shard 7 from g3 to g1.\nMove venue 7 \"Fox\" from g3 to g1.\nRetire g3.\n"
         );
         assert_eq!(
             json!(steps[1]),

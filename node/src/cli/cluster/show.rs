@@ -1,10 +1,12 @@
 //! Renders the cluster status for a terminal.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use marquee_http::cluster::status_types::{
-    ClusterStatusBody, GroupStatusBody, HealthFinding, NodeStatusBody, ReplicaStatusBody,
+    ClusterStatusBody, GroupStatusBody, HealthFinding, NodeStatusBody, ReplicaStatusBody, VenuePlacementBody,
 };
+use marquee_ledger::VenueId;
 use marquee_ledger::plural::counted;
 use serde_json::{Value, json};
 
@@ -55,8 +57,12 @@ fn format_heading(cluster: &ClusterStatus) -> String {
     let alive = cluster.nodes.iter().filter(|node| node.liveness == "alive").count();
     // An offline box office is still the last known leader of its group.
     let homes = cluster.groups.iter().filter(|group| group.home.is_some() && group.told_by == "home").count();
+    let offices = match cluster.nodes.iter().filter(|node| cluster.is_box_office(&node.id)).count() {
+        0 => String::new(),
+        count => format!(" (including {})", counted(count, "box office", "box offices")),
+    };
     format!(
-        "{name}, as reported by {by} at {}\n{alive} of {} alive, {homes} of {} with a \
+        "{name}, as reported by {by} at {}\n{alive} of {}{offices} alive, {homes} of {} with a \
          leader, {}.\n",
         cluster.at,
         counted(cluster.nodes.len(), "node", "nodes"),
@@ -112,6 +118,7 @@ fn nodes_table(cluster: &ClusterStatus) -> Table {
         "name",
         "region",
         "zone",
+        "kind",
         "state",
         "rtt#",
         "load#",
@@ -121,17 +128,20 @@ fn nodes_table(cluster: &ClusterStatus) -> Table {
         "address",
     ]);
     for node in &cluster.nodes {
+        let is_down = cluster.is_down(&node.id);
         let round_trip = match node.round_trip_ms {
             _ if node.id == cluster.answered_by => "here".to_owned(),
-            Some(trip) => format!("{trip:.1} ms"),
-            None => "–".to_owned(),
+            Some(trip) if !is_down => format!("{trip:.1} ms"),
+            Some(_) | None => "–".to_owned(),
         };
-        let load = node.load_permille.map_or_else(|| "–".to_owned(), |load| format!("{} %", load / 10));
+        let load = node.load_permille.filter(|_load| !is_down);
+        let load = load.map_or_else(|| "–".to_owned(), |load| format!("{} %", load / 10));
         table.add_row([
             node.id.clone(),
             node.name.clone(),
             node.region.clone(),
             node.zone.clone(),
+            if cluster.is_box_office(&node.id) { "box office" } else { "regional" }.to_owned(),
             format_node_state(node),
             round_trip,
             load,
@@ -171,15 +181,14 @@ fn groups_table(cluster: &ClusterStatus) -> Table {
         "feed lag",
     ]);
     for group in &cluster.groups {
-        let mut home =
-            group.home.as_ref().map_or_else(|| "NONE".to_owned(), |home| node_label(cluster, home));
+        let mut home = leader_label(cluster, &group.id);
         if group.home.as_ref().is_some_and(|home| *home != group.preferred) {
             home.push_str(&format!(" (preferred: {})", group.preferred));
         }
-        if group.kind == "solo" {
+        if group.kind == "solo" && !group.home.as_ref().is_some_and(|home| cluster.is_box_office(home)) {
             home.push_str(" (solo)");
         }
-        let replicas: Vec<_> = group.replicas.iter().map(|of| format_replica(of, group)).collect();
+        let replicas: Vec<_> = group.replicas.iter().map(|of| format_replica(cluster, of, group)).collect();
         table.add_row([
             group.id.clone(),
             home,
@@ -195,8 +204,13 @@ fn groups_table(cluster: &ClusterStatus) -> Table {
     table
 }
 
-fn format_replica(replica: &ReplicaStatusBody, group: &GroupStatusBody) -> String {
+fn format_replica(cluster: &ClusterStatus, replica: &ReplicaStatusBody, group: &GroupStatusBody) -> String {
     let ReplicaStatusBody { node, role, lag, .. } = replica;
+    // A leader keeps the last position of a dead node, which looks current until the group's next write.
+    let liveness = cluster.node(node).map_or("removed", |node| &node.liveness);
+    if liveness != "alive" {
+        return format!("{node}({})", liveness.to_uppercase());
+    }
     if replica.parted_since.is_some() || replica.split_since.is_some() {
         return format!("{node}(DIFFERS)");
     }
@@ -221,12 +235,14 @@ fn format_feed_lag(group: &GroupStatusBody) -> String {
 
 /// Renders the venue table, optionally for one group.
 pub(super) fn render_venues(cluster: &ClusterStatus, group: Option<&str>) -> CommandOutput {
-    let mut table = Table::new(&["venue", "name", "city", "group", "leader", "epoch#", "moving to"]);
+    let mut table =
+        Table::new(&["venue", "number#", "name", "city", "group", "leader", "epoch#", "moving to"]);
     let venues = cluster.venues.iter();
     let venues: Vec<_> = venues.filter(|venue| group.is_none_or(|group| venue.group == group)).collect();
     for venue in &venues {
         table.add_row([
             venue.id.clone(),
+            dash_if_empty(venue_number(venue).map(|number| number.to_string()).unwrap_or_default()),
             venue.name.clone(),
             venue.city.clone(),
             venue.group.clone(),
@@ -246,6 +262,7 @@ pub(super) fn render_placements(cluster: &ClusterStatus) -> CommandOutput {
     for group in &cluster.groups {
         let moving =
             cluster.venues.iter().filter(|venue| venue.group == group.id && venue.moving_to.is_some());
+        let names: Vec<_> = moving.clone().map(|venue| format!("{:?}", venue.name)).collect();
         let moving: Vec<_> = moving.map(|venue| venue.id.clone()).collect();
         table.add_row([
             group.id.clone(),
@@ -253,7 +270,7 @@ pub(super) fn render_placements(cluster: &ClusterStatus) -> CommandOutput {
             group.venues.to_string(),
             group.account_shards.len().to_string(),
             dash_if_empty(format_ranges(&group.account_shards)),
-            dash_if_empty(moving.join(" ")),
+            dash_if_empty(names.join(" ")),
         ]);
         values.push(json!({
             "group": group.id, "home": group.home, "venues": group.venues,
@@ -276,15 +293,30 @@ pub(super) fn render_overview(cluster: &ClusterStatus) -> CommandOutput {
     CommandOutput { words: parts.concat(), value: json!(cluster), is_well: cluster.healthy }
 }
 
-fn node_label(cluster: &ClusterStatus, id: &str) -> String {
-    let node = cluster.nodes.iter().find(|node| node.id == id);
-    node.map_or_else(|| id.to_owned(), |node| format!("{id} {}", node.name))
+/// Returns the names of the listed venues, by number.
+pub(super) fn venue_names(cluster: &ClusterStatus) -> BTreeMap<u32, String> {
+    cluster.venues.iter().filter_map(|venue| Some((venue_number(venue)?, venue.name.clone()))).collect()
 }
 
-fn leader_label(cluster: &ClusterStatus, id: &str) -> String {
+fn venue_number(venue: &VenuePlacementBody) -> Option<u32> {
+    venue.id.parse::<VenueId>().ok().map(|id| id.partition())
+}
+
+fn node_label(cluster: &ClusterStatus, id: &str) -> String {
+    cluster.node(id).map_or_else(|| id.to_owned(), |node| format!("{id} {}", node.name))
+}
+
+/// Names the leader of a group, and marks it if it is a box office or is down.
+pub(super) fn leader_label(cluster: &ClusterStatus, id: &str) -> String {
     let group = cluster.groups.iter().find(|group| group.id == id);
-    let home = group.and_then(|group| group.home.as_ref());
-    home.map_or_else(|| "NONE".to_owned(), |home| node_label(cluster, home))
+    let Some(home) = group.and_then(|group| group.home.as_ref()) else { return "NONE".to_owned() };
+    let mark = match (cluster.is_box_office(home), cluster.is_down(home)) {
+        (true, true) => " (box office, OFFLINE)",
+        (true, false) => " (box office)",
+        (false, true) => " (DOWN)",
+        (false, false) => "",
+    };
+    format!("{}{mark}", node_label(cluster, home))
 }
 
 fn dash_if_empty(text: String) -> String {
@@ -306,7 +338,7 @@ fn format_ranges(numbers: &[u32]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use marquee_http::cluster::status_types::{FeedPositionBody, VenuePlacementBody};
+    use marquee_http::cluster::status_types::FeedPositionBody;
 
     use super::*;
 
@@ -377,7 +409,7 @@ mod tests {
                 group(
                     "g1",
                     Some("n1"),
-                    vec![voter("n1", Some(0)), voter("n2", Some(3)), voter("n3", None)],
+                    vec![voter("n1", Some(0)), voter("n2", Some(3)), voter("n3", Some(0))],
                     Some(40),
                 ),
                 group("g2", None, vec![voter("n2", None)], Some(7_900)),
@@ -437,10 +469,10 @@ mod tests {
     fn nodes_render_as_a_table() {
         assert_eq!(
             render_nodes(&sample_cluster()).words,
-            "NODE  NAME      REGION    ZONE  STATE         RTT  LOAD  LEADER OF  REPLICAS  VERSION  ADDRESS\n\
-             n1    us-east   us-east   a     alive        here  12 %  g1                2  0.1.0    http://us-east.test\n\
-             n2    eu-west   eu-west   a     draining  76.2 ms     –  –                 2  0.1.0    http://eu-west.test\n\
-             n3    ap-south  ap-south  a     DOWN            –     –  –                 2  0.1.0    http://ap-south.test\n"
+            "NODE  NAME      REGION    ZONE  KIND      STATE         RTT  LOAD  LEADER OF  REPLICAS  VERSION  ADDRESS\n\
+             n1    us-east   us-east   a     regional  alive        here  12 %  g1                2  0.1.0    http://us-east.test\n\
+             n2    eu-west   eu-west   a     regional  draining  76.2 ms     –  –                 2  0.1.0    http://eu-west.test\n\
+             n3    ap-south  ap-south  a     regional  DOWN            –     –  –                 2  0.1.0    http://ap-south.test\n"
         );
     }
 
@@ -449,8 +481,24 @@ mod tests {
         assert_eq!(
             render_groups(&sample_cluster()).words,
             "GROUP  LEADER      TERM  REPLICAS (ENTRIES BEHIND)   LOG  APPLIED  WAITING  VENUES  FEED LAG\n\
-             g1     n1 us-east     4  n1* n2(-3) n3(?)           1200     1199        1       1  current\n\
+             g1     n1 us-east     4  n1* n2(-3) n3(DOWN)        1200     1199        1       1  current\n\
              g2     NONE           4  n2(?)                      1200     1199        1       1  7 s old\n"
+        );
+    }
+
+    #[test]
+    fn a_box_office_is_marked_and_its_venue_has_a_number() {
+        let mut cluster = sample_cluster();
+        let solo = json!({"id": "g3", "kind": "solo", "preferred": "n3", "home": "n3"});
+        cluster.groups.push(serde_json::from_value(solo).unwrap());
+        cluster.venues[1].id = VenueId(7 << 48).to_string();
+        cluster.venues[1].group = "g3".to_owned();
+        assert!(render_status(&cluster).words.contains("2 of 3 nodes (including 1 box office) alive"));
+        assert!(render_nodes(&cluster).words.contains("box office  DOWN"));
+        let venues = render_venues(&cluster, Some("g3")).words;
+        assert!(
+            venues.contains(" 7  Hall v2  Oakland  g3     n3 ap-south (box office, OFFLINE)"),
+            "{venues}"
         );
     }
 
@@ -459,16 +507,16 @@ mod tests {
         let cluster = sample_cluster();
         assert_eq!(
             render_venues(&cluster, None).words,
-            "VENUE  NAME     CITY     GROUP  LEADER      EPOCH  MOVING TO\n\
-             v1     Hall v1  Oakland  g1     n1 us-east      1  g2\n\
-             v2     Hall v2  Oakland  g2     NONE            1\n"
+            "VENUE  NUMBER  NAME     CITY     GROUP  LEADER      EPOCH  MOVING TO\n\
+             v1          –  Hall v1  Oakland  g1     n1 us-east      1  g2\n\
+             v2          –  Hall v2  Oakland  g2     NONE            1\n"
         );
         assert_eq!(render_venues(&cluster, Some("g1")).value.as_array().unwrap().len(), 1);
         assert_eq!(render_venues(&cluster, Some("g9")).words, "No venues found.\n");
         assert_eq!(
             render_placements(&cluster).words,
             "GROUP  LEADER      VENUES  SHARDS  ACCOUNT SHARDS  MOVING AWAY\n\
-             g1     n1 us-east       1       5  0-2 5 63        v1\n\
+             g1     n1 us-east       1       5  0-2 5 63        \"Hall v1\"\n\
              g2     NONE             1       5  0-2 5 63        –\n"
         );
     }

@@ -1,6 +1,7 @@
 //! The cluster status reports the problems that customers experience, on every node, until they end.
 
 use std::fs::File;
+use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
 use marquee_ledger::AccountId;
@@ -15,9 +16,11 @@ use marquee_replication::{GroupId, NodeId};
 use serde_json::{Value, json};
 
 use crate::cluster::administration::create_and_sign_in;
+use crate::cluster::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::fixtures::test_cluster::{TestCluster, with_timeout};
 use crate::fixtures::test_node::{build_request, send};
+use crate::fixtures::three_nodes::ThreeNodeCluster;
 use crate::organizer::signed_in_browser;
 use crate::payments::gateway_changes::{change_at_gateway, run_reconciliation};
 use crate::web::pages::{Browser, body_text};
@@ -186,4 +189,18 @@ async fn a_voter_that_a_quorum_needs_cannot_be_removed() {
     cluster.stop(3).await;
     assert_eq!(cluster.send(1, "POST", removal, &Value::Null).await.status, 200);
     cluster.stop_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn drain_returns_once_other_nodes_lead_the_groups() {
+    let trio = ThreeNodeCluster::open().await;
+    let on_sale = trio.put_on_sale(1).await;
+    let cluster = BoxOfficeCluster { trio, on_sale };
+    cluster.trio.town.wait_for_leader(2, 2).await;
+    for node in ["node-2", "n2"] {
+        assert_eq!(cluster.run_cli(1, &["drain", node]).await, ExitCode::SUCCESS);
+        let status = Box::pin(collect_cluster_status(cluster.trio.town.app(1), 0)).await;
+        assert!(status.groups.iter().all(|group| group.home.as_deref() != Some("n2")), "{status:?}");
+    }
+    cluster.trio.close().await;
 }

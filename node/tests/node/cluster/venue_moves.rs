@@ -330,10 +330,16 @@ async fn operator_plans_and_starts_a_venue_move() {
         let step = &plan["steps"][0];
         assert_eq!((&plan["decided"], &step["kind"]), (&json!(false), &json!("venue-moves")), "{plan}");
         assert_eq!((&step["from"], &step["to"]), (&json!("g1"), &json!("g2")));
+        assert!(step["words"].as_str().unwrap().contains("\"Move Theater\" moves"), "{step}");
     }
     let view = trio.town.app(1).replica.context().views.current();
     assert_eq!(view.group_of_venue(on_sale.venue.partition()), GroupId(1), "a plan changes nothing");
-    trio.send(1, "POST", &path("Nowhere"), &to("n2")).await.assert_problem(404, "unknown-venue");
+    for (called, is_similar) in [("Nowhere", false), ("theat", true), ("M%C3%93VE%20Theatre", true)] {
+        let rejected = trio.send(1, "POST", &path(called), &to("n2")).await;
+        rejected.assert_problem(404, "unknown-venue");
+        let detail = rejected.json()["detail"].as_str().unwrap().to_owned();
+        assert_eq!(detail.contains("Did you mean \"Move Theater\""), is_similar, "{detail}");
+    }
     trio.send(1, "POST", &path("77"), &to("n2")).await.assert_problem(404, "unknown-venue");
     trio.send(1, "POST", &path(&number), &to("n9")).await.assert_problem(404, "unknown-node");
     let there = trio.send(1, "POST", &path(&number), &to("g1")).await.json();
