@@ -1,41 +1,54 @@
-/** The cluster's page, looked at again every two seconds. What somebody has opened stays open. */
+/** Refreshes the cluster page every two seconds, and moves it to another node if its own node fails. */
 
-const EVERY = 2000;
+import { leave, unreachable } from "./nodes.js";
+
+const INTERVAL_MS = 2000;
+const TIMEOUT_MS = 5000;
 
 const live = document.getElementById("cluster-live");
-if (live) follow();
+const staleNotice = document.getElementById("cluster-stale");
 
-async function follow() {
-  for (;;) {
-    await new Promise((resolve) => setTimeout(resolve, EVERY));
-    if (document.hidden) continue;
-    try {
-      const response = await fetch(location.href, { credentials: "same-origin", signal: AbortSignal.timeout(5000) });
-      // The session has ended.
-      if (response.redirected || response.status === 403) return location.reload();
-      const page = new DOMParser().parseFromString(await response.text(), "text/html");
-      const next = page.getElementById("cluster-live");
-      if (next) replace(next);
-      live.classList.remove("old");
-    } catch {
-      // The node may be gone for a moment; what is shown says when that was.
-      live.classList.add("old");
-    }
+/** @type {Map<string, boolean>} Whether each section that the operator has toggled is open, by id. The server decides for the others. */
+const toggled = new Map();
+
+live.addEventListener("click", ({ target }) => {
+  const section = target instanceof Element && target.closest("summary")?.parentElement;
+  if (section instanceof HTMLDetailsElement) toggled.set(section.id, !section.open);
+});
+
+for (;;) {
+  await new Promise((resolve) => setTimeout(resolve, INTERVAL_MS));
+  if (!document.hidden) staleNotice.hidden = await refresh();
+}
+
+/** @returns {Promise<boolean>} whether the page is current, or is being replaced by one that is */
+async function refresh() {
+  try {
+    const response = await fetch(location.href, { credentials: "same-origin", signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const hasSessionEnded = response.redirected || response.status === 403;
+    if (hasSessionEnded) location.reload();
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    const next = page.getElementById("cluster-live");
+    if (next) replace(next);
+    return Boolean(next) || hasSessionEnded;
+  } catch {
+    return (await unreachable()) && leave();
   }
 }
 
+/** @param {HTMLElement} next the new content, which inherits the toggled sections, the tables' scroll positions and the focus */
 function replace(next) {
-  for (const opened of live.querySelectorAll("details[open][id]")) {
-    const same = next.querySelector(`#${CSS.escape(opened.id)}`);
-    if (same) same.open = true;
-  }
-  // Who is copying something is not disturbed, and the keyboard stays where it is.
+  // Replacing the text would clear a selection that the operator is about to copy.
   if (!getSelection().isCollapsed) return;
-  const focused = focusable().indexOf(document.activeElement);
+  for (const section of next.querySelectorAll("details")) section.open = toggled.get(section.id) ?? section.open;
+  const tables = [...live.querySelectorAll(".scroll")].map(({ id, scrollLeft }) => ({ id, scrollLeft }));
+  const focused = focusable().findIndex((element) => element === document.activeElement);
   live.replaceChildren(...next.children);
+  for (const { id, scrollLeft } of tables) document.getElementById(id)?.scrollTo({ left: scrollLeft });
   focusable()[focused]?.focus({ preventScroll: true });
 }
 
+/** @returns {HTMLElement[]} */
 function focusable() {
-  return [...live.querySelectorAll("a, button, summary, [tabindex]")];
+  return [...live.querySelectorAll("a, button, summary, [tabindex]")].filter((element) => element instanceof HTMLElement);
 }

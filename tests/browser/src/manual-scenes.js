@@ -244,13 +244,12 @@ export const SCENES = [
     crop: ["#import-result"],
   },
   {
-    name: "cluster", as: "operator", cluster: true, viewport: { width: 1366, height: 2000 },
+    name: "cluster", as: "operator", cluster: true, viewport: { width: 1366, height: 768 },
     async open(page) {
       await page.goto("/operator/cluster");
       await page.locator("[data-testid=cluster-health][data-healthy=true]").waitFor();
-      await page.locator("[aria-labelledby=venues-title] summary").last().click();
     },
-    shows: ["us-east", "eu-west", "ap-south", "Groups"],
-    crop: ["[aria-labelledby=groups-title]", "[aria-labelledby=venues-title]"],
+    shows: ["us-east", "eu-west", "ap-south"],
+    crop: [".cluster-head", ".topology"],
   },
 ];

@@ -512,7 +512,7 @@ async fn the_cluster_is_shown_to_operators_only() {
         "{page}"
     );
     assert!(page.contains("data-node=\"n1\"") && page.contains("data-group=\"g1\""), "{page}");
-    assert!(page.contains("<li>Fox Theater, Oakland</li>"), "{page}");
+    assert!(page.contains("<li title=\"Oakland\">Fox Theater</li>"), "{page}");
     assert!(!page.contains("data-testid=\"stale\""), "a standalone node's view is never stale: {page}");
     show.close().await;
 }

@@ -1,20 +1,57 @@
 cluster-alone = Einzelner Knoten
 cluster-seen-by = { $cluster } (gemeldet von { $node })
-cluster-all-is-well = Alles in Ordnung: Alle Knoten antworten, und jede Gruppe hat einen Leader und alle Repliken.
+cluster-all-is-well = Alles in Ordnung: Jede Spielstätte hat einen Heimatknoten.
+cluster-stale = Kein Knoten liefert den Status, daher ist diese Seite veraltet. Sie versucht es weiter.
+cluster-picture = Regionen, Knoten und Spielstätten
+cluster-network = Katalog-Gossip und Replikation über QUIC
+cluster-regional-node = Regionaler Knoten
+cluster-office-node = Abendkasse
+cluster-link-up = Mit dem Cluster verbunden
+cluster-link-down = Verbindung getrennt
+cluster-key-node = Der Heimatknoten einer Spielstätte vergibt jeden Platz. Fällt er aus, übernimmt eine Replik, solange eine Mehrheit läuft.
+cluster-key-office = Eine geöffnete Abendkasse ist der Heimatknoten ihrer Spielstätte. Ohne Verbindung verkaufen die Kassen weiter, und der Onlineverkauf wartet.
+cluster-office-closed = Geschlossen, zuständig für
 cluster-look-at-this = Das sollte sich jemand ansehen
 cluster-severity-critical = Kritisch
 cluster-severity-warning = Warnung
 cluster-severity-notice = Hinweis
 cluster-since = seit { $time }
-cluster-nodes = Knoten
+cluster-nodes = URLs, Versionen und Last der Knoten
+cluster-table-of-nodes = Tabelle der Knoten
+cluster-node = Knoten
+cluster-node-details = Details
 cluster-round-trip = Umlaufzeit
-cluster-home-of = Leader von
+cluster-home-of = { $count ->
+    [0] Keine Spielstätten
+    [one] Heimat von 1 Spielstätte
+   *[other] Heimat von { $count } Spielstätten
+}
+cluster-took-over = { $count ->
+    [0] Von { $node } übernommen, ohne Spielstätten
+    [one] 1 Spielstätte von { $node } übernommen
+   *[other] { $count } Spielstätten von { $node } übernommen
+}
+cluster-handed-over = { $count ->
+    [0] { $node } ist vorerst Leader seiner Gruppe.
+    [one] Seine Spielstätte ist vorerst bei { $node }.
+   *[other] Seine { $count } Spielstätten sind vorerst bei { $node }.
+}
+cluster-not-selling = { $count ->
+    [0] Kein Leader
+    [one] Kein Leader: 1 Spielstätte verkauft nicht
+   *[other] Kein Leader: { $count } Spielstätten verkaufen nicht
+}
+cluster-office-only = { $count ->
+    [0] Keine Spielstätten
+    [one] Nur Abendkasse: kein Onlineverkauf für 1 Spielstätte
+   *[other] Nur Abendkasse: kein Onlineverkauf für { $count } Spielstätten
+}
 cluster-replicas = Repliken
+cluster-standbys = Standbys
 cluster-address = Adresse
 cluster-this-node = dieser Knoten
 cluster-not-connected = nicht verbunden
 cluster-milliseconds = { $ms } ms
-cluster-nothing = nichts
 cluster-zone = Zone { $zone }
 cluster-load = Last { $percent } %
 cluster-version = Version { $version }
@@ -25,7 +62,7 @@ node-down = ausgefallen
 node-left = angehalten
 node-unknown = nicht gesehen
 node-draining = wird geleert
-cluster-groups = Gruppen
+cluster-groups = Raft-Gruppen
 cluster-table-of-groups = Tabelle der Gruppen
 cluster-group = Gruppe
 cluster-home = Leader
@@ -37,22 +74,24 @@ cluster-news = Feed-Rückstand
 cluster-box-office = Abendkasse
 cluster-not-usual = nicht der bevorzugte Leader
 cluster-nobody = kein Leader
-cluster-replica-home = { $node } · Leader
-cluster-replica-even = { $node } · synchron
-cluster-replica-behind = { $node } · −{ $lag }
-cluster-replica-unknown = { $node } · Rückstand unbekannt
-cluster-replica-role = { $node } · { $role }
+cluster-replica-home = Leader
+cluster-replica-even = synchron
+cluster-replica-behind = { $count ->
+    [one] 1 Eintrag zurück
+   *[other] { $count } Einträge zurück
+}
+cluster-replica-unknown = Rückstand unbekannt
+cluster-replica-diverged = abweichend
+node-offline = offline
+node-leaderless = kein Leader
+node-removed = entfernt
 replica-learner = lernt mit
 replica-joining = kommt hinzu
 replica-leaving = scheidet aus
 cluster-news-current = Eintrag { $index }, aktuell
 cluster-news-old = Eintrag { $index }, { $seconds } s alt
 cluster-news-unheard = Eintrag { $index }, kein Kontakt zum Leader
-cluster-venues-by-home = Spielstätten nach Heimatknoten
-cluster-no-venues = Es gibt noch keine Spielstätten.
-cluster-venues-of = { $home } ({ $group }): { $venues }
-cluster-venue = { $venue }, { $city }
-cluster-venue-moving = { $venue }, { $city } (zieht um nach { $group })
+cluster-venue-moving = zieht um nach { $node }
 cluster-taken-over = Von Abendkassen übernommen
 cluster-table-of-takeovers = Tabelle der Übernahmen
 cluster-takeover-venue = Spielstätte
@@ -64,12 +103,46 @@ cluster-takeover-under-way = im Gang
 cluster-takeover-unheard = seither nicht gehört
 cluster-takeover-settled = keine Bestellung strittig
 cluster-conflicts-hint = Jede strittige Bestellung wird behalten, erstattet oder belassen:
-cluster-counted = Gezählt von { $node } seit dem Start
+cluster-counted = Netzwerkzähler von { $node } seit dem Start
 cluster-count-transport = Verbindungen
-cluster-count-refused = Abgelehnt
-cluster-count-membership = Mitgliedschaft
+cluster-count-refused = Abgelehnter Verkehr
+cluster-count-membership = Ausfallerkennung
 cluster-count-gossip = Gossip
-cluster-count-feed = Feed
+cluster-count-feed = Katalog-Feed
+cluster-counter-connections = Jetzt offen
+cluster-counter-dials = Ausgehende Versuche
+cluster-counter-dials-failed = Gescheiterte ausgehende Versuche
+cluster-counter-accepted = Von anderen Knoten angenommen
+cluster-counter-lost = Geschlossen
+cluster-counter-datagrams-dropped = Nicht gesendete Datagramme
+cluster-counter-refused = Ungültige Nachrichten
+cluster-counter-dropped = Wegen voller Warteschlange verworfen
+cluster-counter-rejoined = Rückkehr nach Ausfallmeldung
+cluster-counter-nodes = Bekannte Knoten
+cluster-counter-unsent = Nicht gesendete Nachrichten
+cluster-counter-restarts = Neustarts
+cluster-counter-broadcasts = Empfangene Änderungen
+cluster-counter-pulls = Nachgeholte Änderungen
+cluster-counter-pulls-failed = Gescheiterte Abrufe
+cluster-counter-snapshots = Empfangene Snapshots
+cluster-counter-rebuilds = Neuaufbau der lokalen Kopie
+cluster-counter-handshake = Handshake gescheitert
+cluster-counter-handshake-late = Zeitüberschreitung beim Handshake
+cluster-counter-too-many-handshakes = Zu viele Handshakes
+cluster-counter-too-many-connections = Zu viele Verbindungen
+cluster-counter-own-name = Gegenstelle mit der ID dieses Knotens
+cluster-counter-forgotten = Entfernter Knoten
+cluster-counter-no-certificate = Kein Zertifikat
+cluster-counter-unknown-version = Unbekannte Protokollversion
+cluster-counter-unknown-kind = Unbekannter Nachrichtentyp
+cluster-counter-frame-too-long = Nachricht zu groß
+cluster-counter-too-many-long-frames = Empfangspuffer voll
+cluster-counter-late = Zeitüberschreitung einer Nachricht
+cluster-counter-stray-datagram = Datagramm ohne Verbindung
+cluster-counter-outdated = Knoten mit veralteten Dateien
+cluster-counter-twin = Zweite Instanz eines laufenden Knotens
+cluster-counter-errands-to-nobody = Nachricht ohne Empfänger
+cluster-counter-consensus = Ungültige oder fehlgeleitete Raft-Nachricht
 cluster-for-scripts = Für Skripte:
 finding-node-down = { $id } ({ $name }) antwortet nicht.
 finding-repair-paused = Die Selbstreparatur ist angehalten, daher werden die Replikate ausgefallener Knoten nicht ersetzt.

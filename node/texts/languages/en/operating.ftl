@@ -1,20 +1,57 @@
 cluster-alone = Single node
 cluster-seen-by = { $cluster } (reported by { $node })
-cluster-all-is-well = Healthy: all nodes are responding, and every group has a leader and all its replicas.
+cluster-all-is-well = Healthy: every venue has a home node.
+cluster-stale = No node is responding with the status, so this page is out of date. It keeps retrying.
+cluster-picture = Regions, nodes and venues
+cluster-network = Catalog gossip and replication over QUIC
+cluster-regional-node = Regional node
+cluster-office-node = Box office
+cluster-link-up = Connected to the cluster
+cluster-link-down = Link down
+cluster-key-node = A venue’s home node decides who gets each seat. If that node fails, a replica takes over while a majority is running.
+cluster-key-office = An open box office is its venue’s home node. If its link fails, the tills keep selling and online sales wait.
+cluster-office-closed = Closed, and assigned to
 cluster-look-at-this = Needs attention
 cluster-severity-critical = Critical
 cluster-severity-warning = Warning
 cluster-severity-notice = Notice
 cluster-since = since { $time }
-cluster-nodes = Nodes
+cluster-nodes = URLs, versions and load of the nodes
+cluster-table-of-nodes = Table of nodes
+cluster-node = Node
+cluster-node-details = Details
 cluster-round-trip = Round trip
-cluster-home-of = Leader of
+cluster-home-of = { $count ->
+    [0] No venues
+    [one] Home of 1 venue
+   *[other] Home of { $count } venues
+}
+cluster-took-over = { $count ->
+    [0] Took over from { $node }, without venues
+    [one] Took over 1 venue from { $node }
+   *[other] Took over { $count } venues from { $node }
+}
+cluster-handed-over = { $count ->
+    [0] { $node } leads its group for now.
+    [one] Its venue is at { $node } for now.
+   *[other] Its { $count } venues are at { $node } for now.
+}
+cluster-not-selling = { $count ->
+    [0] No leader
+    [one] No leader: 1 venue is not selling
+   *[other] No leader: { $count } venues are not selling
+}
+cluster-office-only = { $count ->
+    [0] No venues
+    [one] Box office only: no online sales for 1 venue
+   *[other] Box office only: no online sales for { $count } venues
+}
 cluster-replicas = Replicas
+cluster-standbys = Standbys
 cluster-address = URL
 cluster-this-node = this node
 cluster-not-connected = not connected
 cluster-milliseconds = { $ms } ms
-cluster-nothing = none
 cluster-zone = zone { $zone }
 cluster-load = load { $percent }%
 cluster-version = version { $version }
@@ -25,7 +62,7 @@ node-down = down
 node-left = stopped
 node-unknown = not seen
 node-draining = draining
-cluster-groups = Groups
+cluster-groups = Raft groups
 cluster-table-of-groups = Table of groups
 cluster-group = Group
 cluster-home = Leader
@@ -37,22 +74,24 @@ cluster-news = Feed lag
 cluster-box-office = box office
 cluster-not-usual = not the preferred leader
 cluster-nobody = no leader
-cluster-replica-home = { $node } · leader
-cluster-replica-even = { $node } · in sync
-cluster-replica-behind = { $node } · −{ $lag }
-cluster-replica-unknown = { $node } · lag unknown
-cluster-replica-role = { $node } · { $role }
+cluster-replica-home = leader
+cluster-replica-even = in sync
+cluster-replica-behind = { $count ->
+    [one] 1 entry behind
+   *[other] { $count } entries behind
+}
+cluster-replica-unknown = lag unknown
+cluster-replica-diverged = diverged
+node-offline = offline
+node-leaderless = no leader
+node-removed = removed
 replica-learner = learner
 replica-joining = joining
 replica-leaving = leaving
 cluster-news-current = entry { $index }, up to date
 cluster-news-old = entry { $index }, { $seconds } s old
 cluster-news-unheard = entry { $index }, no contact with the leader
-cluster-venues-by-home = Venues by home node
-cluster-no-venues = There are no venues yet.
-cluster-venues-of = { $home } ({ $group }): { $venues }
-cluster-venue = { $venue }, { $city }
-cluster-venue-moving = { $venue }, { $city } (moving to { $group })
+cluster-venue-moving = moving to { $node }
 cluster-taken-over = Taken over from box offices
 cluster-table-of-takeovers = Table of takeovers
 cluster-takeover-venue = Venue
@@ -64,12 +103,46 @@ cluster-takeover-under-way = in progress
 cluster-takeover-unheard = not reported yet
 cluster-takeover-settled = no conflicting orders
 cluster-conflicts-hint = To keep, refund or leave each conflicting order, run:
-cluster-counted = Counters on { $node } since startup
+cluster-counted = Network counters of { $node } since its start
 cluster-count-transport = Connections
-cluster-count-refused = Rejected
-cluster-count-membership = Membership
+cluster-count-refused = Rejected traffic
+cluster-count-membership = Failure detection
 cluster-count-gossip = Gossip
-cluster-count-feed = Feed
+cluster-count-feed = Catalog feed
+cluster-counter-connections = Open now
+cluster-counter-dials = Outgoing attempts
+cluster-counter-dials-failed = Failed outgoing attempts
+cluster-counter-accepted = Accepted from other nodes
+cluster-counter-lost = Closed
+cluster-counter-datagrams-dropped = Datagrams not sent
+cluster-counter-refused = Invalid messages
+cluster-counter-dropped = Messages dropped from a full queue
+cluster-counter-rejoined = Returns after being declared down
+cluster-counter-nodes = Known nodes
+cluster-counter-unsent = Messages not sent
+cluster-counter-restarts = Restarts
+cluster-counter-broadcasts = Updates received
+cluster-counter-pulls = Missed updates fetched
+cluster-counter-pulls-failed = Failed fetches
+cluster-counter-snapshots = Snapshots received
+cluster-counter-rebuilds = Rebuilds of the local copy
+cluster-counter-handshake = Failed handshake
+cluster-counter-handshake-late = Handshake timeout
+cluster-counter-too-many-handshakes = Too many handshakes
+cluster-counter-too-many-connections = Too many connections
+cluster-counter-own-name = Peer with this node’s id
+cluster-counter-forgotten = Removed node
+cluster-counter-no-certificate = No certificate
+cluster-counter-unknown-version = Unknown protocol version
+cluster-counter-unknown-kind = Unknown message type
+cluster-counter-frame-too-long = Message too large
+cluster-counter-too-many-long-frames = Receive buffer full
+cluster-counter-late = Message timeout
+cluster-counter-stray-datagram = Datagram without a connection
+cluster-counter-outdated = Node started from outdated files
+cluster-counter-twin = Second instance of a running node
+cluster-counter-errands-to-nobody = Message without a handler
+cluster-counter-consensus = Invalid or misdirected Raft message
 cluster-for-scripts = For scripts:
 finding-node-down = { $id } ({ $name }) is not responding.
 finding-repair-paused = Self-repair is paused, so the replicas of dead nodes are not replaced.

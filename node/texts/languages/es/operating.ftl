@@ -1,20 +1,57 @@
 cluster-alone = Nodo único
 cluster-seen-by = { $cluster } (según { $node })
-cluster-all-is-well = Todo está bien: todos los nodos responden y cada grupo tiene un líder y todas sus réplicas.
+cluster-all-is-well = Todo está bien: cada recinto tiene un nodo principal.
+cluster-stale = Ningún nodo devuelve el estado, así que esta página está desactualizada. Se sigue intentando.
+cluster-picture = Regiones, nodos y recintos
+cluster-network = Gossip del catálogo y replicación por QUIC
+cluster-regional-node = Nodo regional
+cluster-office-node = Taquilla
+cluster-link-up = Conectada al clúster
+cluster-link-down = Enlace caído
+cluster-key-node = El nodo principal de un recinto asigna cada butaca. Si falla, una réplica lo sustituye mientras funcione la mayoría.
+cluster-key-office = Una taquilla abierta es el nodo principal de su recinto. Sin enlace, las cajas siguen vendiendo y la venta en línea espera.
+cluster-office-closed = Cerrada y asignada a
 cluster-look-at-this = Alguien debería mirar esto
 cluster-severity-critical = Crítico
 cluster-severity-warning = Advertencia
 cluster-severity-notice = Aviso
 cluster-since = desde { $time }
-cluster-nodes = Nodos
+cluster-nodes = URL, versiones y carga de los nodos
+cluster-table-of-nodes = Tabla de nodos
+cluster-node = Nodo
+cluster-node-details = Detalles
 cluster-round-trip = Ida y vuelta
-cluster-home-of = Líder de
+cluster-home-of = { $count ->
+    [0] Sin recintos
+    [one] Nodo principal de 1 recinto
+   *[other] Nodo principal de { $count } recintos
+}
+cluster-took-over = { $count ->
+    [0] Sustituye a { $node }, sin recintos
+    [one] Asumió 1 recinto de { $node }
+   *[other] Asumió { $count } recintos de { $node }
+}
+cluster-handed-over = { $count ->
+    [0] { $node } lidera su grupo por ahora.
+    [one] Su recinto está por ahora en { $node }.
+   *[other] Sus { $count } recintos están por ahora en { $node }.
+}
+cluster-not-selling = { $count ->
+    [0] Sin líder
+    [one] Sin líder: 1 recinto no vende
+   *[other] Sin líder: { $count } recintos no venden
+}
+cluster-office-only = { $count ->
+    [0] Sin recintos
+    [one] Solo en taquilla: 1 recinto sin venta en línea
+   *[other] Solo en taquilla: { $count } recintos sin venta en línea
+}
 cluster-replicas = Réplicas
+cluster-standbys = En reserva
 cluster-address = Dirección
 cluster-this-node = este nodo
 cluster-not-connected = sin conexión
 cluster-milliseconds = { $ms } ms
-cluster-nothing = nada
 cluster-zone = zona { $zone }
 cluster-load = carga { $percent } %
 cluster-version = versión { $version }
@@ -25,7 +62,7 @@ node-down = caído
 node-left = detenido
 node-unknown = no visto
 node-draining = vaciándose
-cluster-groups = Grupos
+cluster-groups = Grupos de Raft
 cluster-table-of-groups = Tabla de grupos
 cluster-group = Grupo
 cluster-home = Líder
@@ -37,22 +74,24 @@ cluster-news = Retraso del feed
 cluster-box-office = taquilla
 cluster-not-usual = no es el líder preferido
 cluster-nobody = sin líder
-cluster-replica-home = { $node } · líder
-cluster-replica-even = { $node } · al día
-cluster-replica-behind = { $node } · −{ $lag }
-cluster-replica-unknown = { $node } · retraso desconocido
-cluster-replica-role = { $node } · { $role }
+cluster-replica-home = líder
+cluster-replica-even = al día
+cluster-replica-behind = { $count ->
+    [one] 1 entrada de retraso
+   *[other] { $count } entradas de retraso
+}
+cluster-replica-unknown = retraso desconocido
+cluster-replica-diverged = divergente
+node-offline = sin conexión
+node-leaderless = sin líder
+node-removed = eliminado
 replica-learner = aprendiz
 replica-joining = se incorpora
 replica-leaving = se retira
 cluster-news-current = entrada { $index }, al día
 cluster-news-old = entrada { $index }, de hace { $seconds } s
 cluster-news-unheard = entrada { $index }, sin contacto con el líder
-cluster-venues-by-home = Recintos por nodo principal
-cluster-no-venues = Todavía no hay recintos.
-cluster-venues-of = { $home } ({ $group }): { $venues }
-cluster-venue = { $venue }, { $city }
-cluster-venue-moving = { $venue }, { $city } (se traslada a { $group })
+cluster-venue-moving = se traslada a { $node }
 cluster-taken-over = Tomados de taquillas
 cluster-table-of-takeovers = Tabla de tomas
 cluster-takeover-venue = Recinto
@@ -64,12 +103,46 @@ cluster-takeover-under-way = en curso
 cluster-takeover-unheard = sin noticias desde entonces
 cluster-takeover-settled = ningún pedido en conflicto
 cluster-conflicts-hint = Cada pedido en conflicto se conserva, se reembolsa o se deja:
-cluster-counted = Contado por { $node } desde su inicio
+cluster-counted = Contadores de red de { $node } desde su inicio
 cluster-count-transport = Conexiones
-cluster-count-refused = Rechazado
-cluster-count-membership = Pertenencia
+cluster-count-refused = Tráfico rechazado
+cluster-count-membership = Detección de fallos
 cluster-count-gossip = Gossip
-cluster-count-feed = Feed
+cluster-count-feed = Feed del catálogo
+cluster-counter-connections = Abiertas ahora
+cluster-counter-dials = Intentos salientes
+cluster-counter-dials-failed = Intentos salientes fallidos
+cluster-counter-accepted = Aceptadas de otros nodos
+cluster-counter-lost = Cerradas
+cluster-counter-datagrams-dropped = Datagramas no enviados
+cluster-counter-refused = Mensajes no válidos
+cluster-counter-dropped = Mensajes descartados por cola llena
+cluster-counter-rejoined = Regresos tras darse por caído
+cluster-counter-nodes = Nodos conocidos
+cluster-counter-unsent = Mensajes no enviados
+cluster-counter-restarts = Reinicios
+cluster-counter-broadcasts = Cambios recibidos
+cluster-counter-pulls = Cambios recuperados
+cluster-counter-pulls-failed = Recuperaciones fallidas
+cluster-counter-snapshots = Instantáneas recibidas
+cluster-counter-rebuilds = Reconstrucciones de la copia local
+cluster-counter-handshake = Negociación fallida
+cluster-counter-handshake-late = Negociación fuera de plazo
+cluster-counter-too-many-handshakes = Demasiadas negociaciones
+cluster-counter-too-many-connections = Demasiadas conexiones
+cluster-counter-own-name = Par con el id de este nodo
+cluster-counter-forgotten = Nodo eliminado
+cluster-counter-no-certificate = Sin certificado
+cluster-counter-unknown-version = Versión de protocolo desconocida
+cluster-counter-unknown-kind = Tipo de mensaje desconocido
+cluster-counter-frame-too-long = Mensaje demasiado grande
+cluster-counter-too-many-long-frames = Búfer de recepción lleno
+cluster-counter-late = Mensaje fuera de plazo
+cluster-counter-stray-datagram = Datagrama sin conexión
+cluster-counter-outdated = Nodo iniciado con archivos antiguos
+cluster-counter-twin = Segunda instancia de un nodo activo
+cluster-counter-errands-to-nobody = Mensaje sin destinatario
+cluster-counter-consensus = Mensaje de Raft no válido o mal dirigido
 cluster-for-scripts = Para scripts:
 finding-node-down = { $id } ({ $name }) no responde.
 finding-repair-paused = La reparación automática está en pausa, por lo que no se sustituyen las réplicas de los nodos caídos.
