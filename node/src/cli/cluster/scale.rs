@@ -136,12 +136,8 @@ async fn fetch_needed(client: &mut OperatorClient, region: &str) -> Result<u64, 
         )));
     };
     let status = client.fetch_status(0).await?;
-    // A node's own group has the node's number.
-    let is_box_office = |node: &str| {
-        let own_group = node.replacen('n', "g", 1);
-        status.groups.iter().any(|group| group.id == own_group && group.kind == "solo")
-    };
-    let full_nodes = status.nodes.iter().filter(|node| node.region == region && !is_box_office(&node.id));
+    let full_nodes =
+        status.nodes.iter().filter(|node| node.region == region && !status.is_box_office(&node.id));
     Ok(wanted.saturating_sub(full_nodes.count() as u64))
 }
 
