@@ -314,7 +314,7 @@ struct DemoArguments {
     /// that. Port 0 picks free ports. Default: 127.0.0.1:8080, or a higher port if that is in use.
     #[arg(long, value_name = "ADDRESS", value_parser = parse_listen_address)]
     listen: Option<SocketAddr>,
-    /// Print one line of JSON when ready: {"nodes": [...], "box_offices": [...], "gateway": ..., "accounts": [...]}.
+    /// Print one line of JSON when ready, with the fields `nodes`, `box_offices`, `gateway` and `accounts`.
     #[arg(long)]
     json: bool,
     /// Start with an empty catalog and no sales history.
