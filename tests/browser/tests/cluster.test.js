@@ -1,4 +1,4 @@
-/** The cluster page fits on a laptop's screen, and follows a failover by itself. */
+/** The cluster page fits on a laptop's screen, and follows a cut link and a failover by itself. */
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
@@ -21,8 +21,8 @@ after(async () => {
   await node?.stop();
 });
 
-test("the page shows the regions side by side, and the failover of the node that serves it", async () => {
-  const { page } = await newPerson(browser, node.url, { viewport: LAPTOP });
+test("the page shows the regions side by side, a cut link, and the failover of the node that serves it", async () => {
+  const { context, page } = await newPerson(browser, node.url, { viewport: LAPTOP });
   await signInAs(page, node, "operator");
   await page.goto("/operator/cluster");
   await page.locator("[data-testid=cluster-health][data-healthy=true]").waitFor();
@@ -37,6 +37,14 @@ test("the page shows the regions side by side, and the failover of the node that
   await page.evaluate(() => document.getElementById("cluster-counters").classList.add("outdated"));
   await page.locator("#cluster-counters:not(.outdated)").waitFor();
   assert.equal(await counter.isVisible(), true);
+
+  const demo = await context.newPage();
+  await demo.goto("/demo");
+  await demo.getByRole("button", { name: "Disconnect" }).click();
+  await page.bringToFront();
+  const office = page.locator("[data-node=n4]");
+  await office.getByText("Link down").waitFor();
+  await office.getByText("Grand Lake Theatre").waitFor();
 
   process.kill(node.pid, "SIGKILL");
   await page.locator("[data-node=n1][data-down=true]").waitFor();
