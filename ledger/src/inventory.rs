@@ -7,9 +7,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::category_counts::{CategoryCount, CategoryCounts, count_numbered_seats};
 use crate::change::{SeatChange, SeatStatus};
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::compiled_layout::CompiledLayout;
+use crate::compiled_layout::{CompiledLayout, CompiledSeat};
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::layout::{SeatIndex, SeatKind};
@@ -38,6 +39,8 @@ pub(crate) struct Inventory {
     header: InventoryCounts,
     statuses: Vec<SeatStatus>,
     owners: Vec<SeatOwner>,
+    /// Counts of the numbered seats, by category index.
+    categories: Vec<CategoryCount>,
     /// One bit mask per row of `plan`. Bit `n` is set if the row has a run of exactly `n` adjacent vacant
     /// seats. Bit 63 stands for 63 or more.
     runs: Vec<u64>,
@@ -111,6 +114,7 @@ impl Inventory {
         let rows = plan.rows.len();
         let mut inventory = Self {
             prices: price_list(&offer, &plan),
+            categories: count_numbered_seats(&plan, &statuses),
             offer,
             header,
             statuses,
@@ -166,6 +170,15 @@ impl Inventory {
 
     pub(crate) fn area_counts(&self) -> &[AreaCount] {
         &self.header.areas
+    }
+
+    pub(crate) fn category_counts(&self) -> CategoryCounts {
+        CategoryCounts::new(&self.offer.terms, &self.plan, self.categories.clone(), &self.header.areas)
+    }
+
+    /// Returns the performance's sequence number, as of the last [`write_changes`](Self::write_changes).
+    pub(crate) const fn seq(&self) -> u64 {
+        self.header.seq
     }
 
     /// Returns one bit mask per row. Bit `n` is set if the row has a run of exactly `n` adjacent vacant
@@ -227,6 +240,7 @@ impl Inventory {
         self.statuses.resize(plan.seats.len(), SeatStatus::Free);
         self.owners.resize(plan.seats.len(), NO_OWNER);
         self.header.recount(&plan, &self.statuses);
+        self.categories = count_numbered_seats(&plan, &self.statuses);
         self.runs = vec![0; plan.rows.len()];
         self.clear_runs = vec![0; plan.rows.len()];
         self.vacant = vec![0; plan.rows.len()];
@@ -260,6 +274,10 @@ impl Inventory {
                     (self.statuses[index], self.owners[index]) = to;
                     self.header.seats[from.0 as usize] -= 1;
                     self.header.seats[to.0 as usize] += 1;
+                    let CompiledSeat { category, kind, .. } = self.plan.seats[index];
+                    let free = self.categories[usize::from(category)].free_mut(kind);
+                    *free -= u32::from(from.0 == SeatStatus::Free);
+                    *free += u32::from(to.0 == SeatStatus::Free);
                     self.touched.seats.insert(seat);
                     // Seats arrive sorted, so each row is recounted only once.
                     let of = self.plan.row_of[index] as usize;

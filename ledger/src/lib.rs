@@ -66,6 +66,7 @@ mod cache;
 pub mod campaigns;
 pub mod card_products;
 pub mod cards;
+pub mod category_counts;
 pub mod change;
 pub mod checkout;
 pub mod command;

@@ -50,6 +50,7 @@ mod state_updates;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use marquee_schema::{Extends, Level};
 use redb::WriteTransaction;
@@ -62,6 +63,7 @@ pub(crate) use self::office::RESERVATION_HOLDER;
 use self::payments::gateway_updates::GatewayUpdate;
 use self::performances::stock;
 use crate::cache::LedgerCache;
+use crate::category_counts::SeatCounter;
 use crate::change::Change;
 use crate::command::{Answer, Cancellation, Command, Outcome, Request, RequestKey, Secret};
 use crate::error::FatalError;
@@ -122,6 +124,7 @@ pub struct Ledger {
     limits: Limits,
     journal: Journal,
     memory: LedgerCache,
+    seat_counter: Arc<SeatCounter>,
     numbers: IdCounters,
 }
 
@@ -139,6 +142,7 @@ pub struct LedgerEntry<'a> {
     next_limits: Option<Limits>,
     journal: &'a mut Journal,
     memory: &'a mut LedgerCache,
+    seat_counter: &'a SeatCounter,
     numbers: &'a mut IdCounters,
     notebook: Rc<ChangeTracker>,
     next_expiry_ms: u64,
@@ -188,7 +192,13 @@ impl Ledger {
         let names = TableNames::new(namespace);
         let journal = Journal::new(&names.journal, options.keys_max);
         let (memory, numbers, limits) = (LedgerCache::default(), IdCounters::default(), options.into());
-        Self { names, options, limits, journal, memory, numbers }
+        Self { names, options, limits, journal, memory, seat_counter: Arc::default(), numbers }
+    }
+
+    /// Returns a shared handle through which readers get the free seats by category.
+    #[must_use]
+    pub fn seat_counter(&self) -> Arc<SeatCounter> {
+        Arc::clone(&self.seat_counter)
     }
 
     /// Creates missing tables and loads the in-memory state: counters, recent idempotency keys and hold
@@ -204,6 +214,7 @@ impl Ledger {
         self.journal.set_key_capacity(self.limits.keys_max);
         self.journal.open(state)?;
         self.numbers = IdCounters::from_memo(self.journal.memo())?;
+        self.seat_counter.clear();
         self.memory.reload(&Tables::open(state, &self.names, &Rc::default())?)
     }
 
@@ -255,6 +266,7 @@ impl Ledger {
             next_expiry_ms: self.memory.next_expiry_ms(),
             journal: &mut self.journal,
             memory: &mut self.memory,
+            seat_counter: &self.seat_counter,
             numbers: &mut self.numbers,
             changes: Vec::new(),
             waitlisted: BTreeSet::new(),
@@ -424,6 +436,7 @@ impl LedgerEntry<'_> {
     /// # Errors
     /// Fails on a storage error.
     pub fn finish(mut self, changes: &mut Vec<Change>) -> Result<(), FatalError> {
+        let first_change = changes.len();
         for performance in self.memory.take_changed_performances() {
             if let Some(inventory) = self.memory.cached_inventory(performance) {
                 changes.extend(inventory.write_changes(&mut self.tables, performance)?.map(Change::Seats));
@@ -432,6 +445,7 @@ impl LedgerEntry<'_> {
         self.write_sales_totals()?;
         self.tables.outbox.flush()?;
         changes.append(&mut self.changes);
+        self.seat_counter.record(&changes[first_change..], |id| self.memory.peek_inventory(id));
         let next_expiry_ms = self.memory.next_expiry_ms();
         if next_expiry_ms != self.next_expiry_ms {
             changes.push(Change::NextExpiry(next_expiry_ms));

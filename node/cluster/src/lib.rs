@@ -13,6 +13,7 @@
 //! | [`move_retry`] | retrying requests while a venue moves |
 //! | [`rpc_server`], [`rpc_handlers`] | serving other nodes' requests; running commands and queries on local replicas |
 //! | [`public_cache`] | public data cached on every node: catalog, directory and seat availability |
+//! | [`availability`] | the tickets that the public can buy: "sold out", "left" and "from" |
 //! | [`images`] | distributing image files to the nodes that need them |
 //! | [`context`] | state shared by a node's replicas |
 //! | [`workers`] | supervising background work: restarts, health and draining |
@@ -58,6 +59,7 @@ pub mod adaptive_timeouts;
 pub mod admission;
 pub mod assignments;
 pub mod audit_notes;
+pub mod availability;
 pub mod blocking;
 pub mod card_testing;
 pub mod clock_peers;

@@ -40,6 +40,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use tokio::sync::watch;
 
 use self::versions::{CachedVersion, CachedVersions};
+use crate::availability::{PublicAvailability, SeatReport};
 use crate::waiting_room::{RoomBoard, StatusUpdate};
 
 /// How long the feed keeps a sign-out after the session's last access token has expired. The margin covers
@@ -72,7 +73,7 @@ mod kind {
     pub(super) const SESSION_ROLES: u8 = 51;
 }
 
-/// A performance's availability.
+/// The counts of all seats of a performance. [`PublicAvailability`] has those that the public can buy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
 pub struct SeatAvailability {
     /// Number of available seats.
@@ -93,7 +94,7 @@ pub struct PublicCache {
     taken: Mutex<CachedVersions>,
     /// Counts the updates of `taken` that can affect the offline copy. It increases before an update becomes visible.
     updates: AtomicU64,
-    free: RwLock<BTreeMap<PerformanceId, SeatAvailability>>,
+    free: RwLock<BTreeMap<PerformanceId, SeatReport>>,
     feed: OnceLock<Feed>,
     /// Set on box office nodes.
     offline: OnceLock<offline_copy::OfflineCopy>,
@@ -272,10 +273,24 @@ impl PublicCache {
     /// Returns a performance's availability, as last published by its home node.
     #[must_use]
     pub fn availability(&self, performance: PerformanceId) -> Option<SeatAvailability> {
-        self.free.read().get(&performance).copied()
+        self.free.read().get(&performance).map(SeatReport::totals)
     }
 
-    /// Publishes a performance's availability to all nodes. `term` and `seq` order the updates.
+    /// Returns a performance's free seats, as last published by its home node.
+    #[must_use]
+    pub fn seat_report(&self, performance: PerformanceId) -> Option<SeatReport> {
+        self.free.read().get(&performance).cloned()
+    }
+
+    /// Returns the tickets that the public can buy. This reads only memory, so it suits lists and searches, but the
+    /// counts may be a second old. The caller may have locked the catalog.
+    #[must_use]
+    pub fn public_availability(&self, performance: &catalog::Performance, now_ms: u64) -> PublicAvailability {
+        let report = self.seat_report(performance.id);
+        PublicAvailability::new(&self.copy.read(), performance, report.as_ref(), &[], now_ms)
+    }
+
+    /// Like [`publish_seat_report`](Self::publish_seat_report), without the counts by category.
     pub fn publish_availability(
         &self,
         group: GroupId,
@@ -284,13 +299,24 @@ impl PublicCache {
         seq: u64,
         free: SeatAvailability,
     ) {
+        self.publish_seat_report(group, performance, (term, seq), SeatReport::new(free, None));
+    }
+
+    /// Publishes a performance's free seats to all nodes. `version`, a term and a sequence number, orders the updates.
+    pub fn publish_seat_report(
+        &self,
+        group: GroupId,
+        performance: PerformanceId,
+        version: (u64, u64),
+        report: SeatReport,
+    ) {
         if !self.may_publish(group, &feed_key(kind::PERFORMANCE, performance.0)) {
             return;
         }
-        self.free.write().insert(performance, free);
-        if let Some(feed) = self.feed.get() {
-            let key = feed_key(kind::AVAILABILITY, performance.0);
-            feed.publish_ephemeral(group, key, (term, seq), encode(&free));
+        let body = self.feed.get().map(|feed| (feed, encode(&report)));
+        self.free.write().insert(performance, report);
+        if let Some((feed, body)) = body {
+            feed.publish_ephemeral(group, feed_key(kind::AVAILABILITY, performance.0), version, body);
         }
     }
 

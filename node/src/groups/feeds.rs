@@ -10,7 +10,6 @@ use marquee_cluster::workers::Worker;
 use marquee_ledger::migration::MigrationState;
 use marquee_ledger::{Change, PerformanceId};
 use marquee_replication::feed::Feed;
-use marquee_services::selling::availability_of;
 use marquee_state::machine::CommitListener;
 use parking_lot::Mutex;
 
@@ -59,12 +58,11 @@ async fn publish_availability(worker: &Worker, replica: &Replica, dirty: &Availa
         let Ok(ledger) = snapshot.ledger() else { continue };
         let publish = || {
             for &performance in &changed {
-                if let Ok(Some(sold)) = ledger.performance(performance) {
-                    let free = availability_of(&sold);
+                if let Ok(Some((seq, report))) = replica.seat_report(&ledger, performance) {
                     let standing = ledger.migration_state(performance.partition()).ok();
                     let epoch = standing.and_then(MigrationState::ownership_epoch).unwrap_or(0);
                     let term = marquee_cluster::public_cache::ephemeral_term(epoch, view.term);
-                    spread.publish_availability(replica.id(), performance, term, sold.seq, free);
+                    spread.publish_seat_report(replica.id(), performance, (term, seq), report);
                 }
             }
         };
@@ -109,17 +107,23 @@ async fn backfill_each_term(worker: &Worker, replica: &Replica, dirty: &Availabi
 async fn backfill(replica: &Replica, dirty: &AvailabilityChanges) -> Result<(), Failure> {
     let performances = unfinished_performances(replica);
     for batch in performances.chunks(BACKFILL_BATCH_SIZE) {
-        for &id in batch {
-            let stored = replica.snapshot()?.ledger()?.performance(id)?;
-            let published = replica.context().spread.availability(id);
-            // A standby replica may be older than the published value.
-            if stored.as_ref().map(availability_of) != published
-                && (published.is_none() || replica.is_leader())
-            {
-                dirty.0.lock().insert(id);
-            }
-        }
+        // This counts the seats of each performance that has not changed since the replica was opened.
+        run_in_place(|| batch.iter().try_for_each(|id| mark_if_outdated(replica, dirty, *id)))?;
         tokio::time::sleep(AVAILABILITY_INTERVAL).await;
+    }
+    Ok(())
+}
+
+fn mark_if_outdated(
+    replica: &Replica,
+    dirty: &AvailabilityChanges,
+    id: PerformanceId,
+) -> Result<(), Failure> {
+    let stored = replica.seat_report(&replica.snapshot()?.ledger()?, id)?.map(|(_seq, report)| report);
+    let published = replica.context().spread.seat_report(id);
+    // A standby replica may be older than the published value.
+    if stored != published && (published.is_none() || replica.is_leader()) {
+        dirty.0.lock().insert(id);
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ mod failure;
 pub mod follow_leader;
 mod local_reads;
 mod pending_keys;
+mod seat_reports;
 mod snapshot;
 mod unindexed_orders;
 
@@ -21,6 +22,7 @@ use bytes::Bytes;
 pub use failure::Failure;
 use failure::{from_propose_error, unexpected_answer};
 use marquee_compile_once::compile_once;
+use marquee_ledger::category_counts::SeatCounter;
 use marquee_ledger::migration::MigrationPhase;
 use marquee_ledger::{AccountId, FatalError, LedgerNamespace, LedgerSnapshot, Limits, Request, RequestKey};
 use marquee_replication::{
@@ -79,6 +81,7 @@ struct ReplicaInner {
     /// ran fast.
     ahead_ms: Arc<AtomicU64>,
     ledger: marquee_ledger::Options,
+    seat_counter: Arc<SeatCounter>,
     level_max: Level,
     /// The leader's last reported feature level and limits, if this replica was ever replaced.
     leader_rules: RwLock<(Level, Option<Limits>)>,
@@ -132,6 +135,7 @@ impl Replica {
         };
         let machine = GroupStateMachine::new(id, ledger, audience).with_max_level(level_max);
         let ahead_ms = machine.clock_offset_ms();
+        let seat_counter = machine.seat_counter();
         let (ahead, now_ms) = (Arc::clone(&ahead_ms), group.clock);
         group.clock = Arc::new(move || now_ms().saturating_add(ahead.load(Ordering::Acquire)));
         let group = match founds {
@@ -147,6 +151,7 @@ impl Replica {
             clock,
             ahead_ms,
             ledger,
+            seat_counter,
             level_max,
             leader_rules: RwLock::new((Level::FIRST, None)),
             failed_refunds: FailedRefundCache::default(),

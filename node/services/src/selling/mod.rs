@@ -82,6 +82,7 @@ use codes::TicketKeys;
 use hall::{HallMap, HallMapCache};
 use jiff::tz::TimeZone;
 use live::{LiveUpdates, SeatSnapshot, SeatWatch};
+use marquee_cluster::availability::PublicAvailability;
 use marquee_cluster::opaque_arc::OpaqueArc;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
@@ -89,7 +90,6 @@ use marquee_cluster::trace::BOOKING_TARGET;
 use marquee_config::{GatewayKind, NO_GATEWAY};
 use marquee_ledger::read::{self, Availability};
 use marquee_ledger::rows_read;
-use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{
     Command, EventId, Order, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey,
 };
@@ -387,9 +387,8 @@ impl SalesService {
         Ok(self.0.replica.snapshot()?.ledger()?.performance(id)?)
     }
 
-    /// Returns the available seat counts of performances, in the given order. They come from this node's
-    /// replica of the group, or else from the leader's last report. The ledger stores the counts, so no seats
-    /// are read.
+    /// Returns the counts of all seats of performances, in the given order. They come from this node's replica of the
+    /// group, or else from the leader's last report. Buyers see the [public ones](Self::public_availability).
     ///
     /// # Errors
     /// If storage fails.
@@ -414,21 +413,23 @@ impl SalesService {
         Ok(all)
     }
 
-    /// Returns those of the performances that have no available seats.
+    /// Returns those of the performances that are sold out for the public; see [`Replica::public_availability`].
     ///
     /// # Errors
-    /// If storage fails.
+    /// Never. If storage fails, the leader's last report is used.
     pub fn sold_out_performances(
         &self,
         ids: impl IntoIterator<Item = PerformanceId>,
     ) -> Result<BTreeSet<PerformanceId>, Failure> {
-        let ids: Vec<_> = ids.into_iter().collect();
-        let free = self.availability(&ids)?;
-        let listed = ids.into_iter().zip(free);
-        Ok(listed
-            .filter(|(_id, free)| free.is_some_and(|free| free.free == 0))
-            .map(|(id, _free)| id)
-            .collect())
+        Ok(ids.into_iter().filter(|id| self.public_availability(*id).is_sold_out()).collect())
+    }
+
+    /// Returns [`Replica::public_availability`] at the current time, which is unknown for an unknown performance.
+    #[must_use]
+    pub fn public_availability(&self, id: PerformanceId) -> PublicAvailability {
+        let replica = &self.0.replica;
+        let known = self.performance_or_draft(id);
+        known.map(|known| replica.public_availability(&known, replica.now_ms())).unwrap_or_default()
     }
 
     /// Watches a performance's seats. Returns `None` if there are already `max` seat watchers.
@@ -490,16 +491,7 @@ fn order_with_follow_up(command: &Command) -> Option<OrderId> {
 /// Computes a performance's availability from its seat and area counts.
 #[must_use]
 pub fn availability_of(sold: &read::Performance) -> SeatAvailability {
-    let sum = |count: fn(&read::AreaCounts) -> u32| {
-        sold.areas.iter().fold(0u32, |sum, area| sum.saturating_add(count(area)))
-    };
-    let is_scheduled = sold.status == PerformanceStatus::Scheduled;
-    let free = sold.seats.free.saturating_add(sum(|area| area.free));
-    SeatAvailability {
-        free: if is_scheduled { free } else { 0 },
-        capacity: sold.seats.capacity().saturating_add(sum(|area| area.free + area.held + area.booked)),
-        is_scheduled,
-    }
+    sold.into()
 }
 
 /// Returns the error for an outcome that does not match its command, which is a bug.

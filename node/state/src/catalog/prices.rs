@@ -95,22 +95,29 @@ impl Performance {
         PriceTable::new(self.price_list(), &self.sale.concessions, &self.sale.prices, at_ms, unlocked)
     }
 
-    /// Returns the "from" price: the lowest all-in price of the default ticket type. If that type has no price, the
-    /// other public types count.
+    /// Returns the lowest all-in price of the default ticket type, even if its seats are sold out. If that type has no
+    /// price, the other public types count.
     #[must_use]
     pub fn starting_price(&self, at_ms: u64) -> Option<i64> {
-        let of_default = self.public_prices().filter(|price| price.concession == 0);
-        let lowest = of_default.map(|price| price.amount).min();
-        let lowest = lowest.or_else(|| self.public_prices().map(|price| price.amount).min())?;
-        Some(self.price_list().ticket_price(lowest, at_ms, SaleKind::Online))
+        self.price_range(at_ms).map(|(lowest, _highest)| lowest)
     }
 
     /// Returns the [starting price](Self::starting_price) and the highest public all-in price.
     #[must_use]
     pub fn price_range(&self, at_ms: u64) -> Option<(i64, i64)> {
+        self.price_range_in(&|_category| true, at_ms)
+    }
+
+    /// Like [`price_range`](Self::price_range), but only for the categories whose index is `included`.
+    #[must_use]
+    pub fn price_range_in(&self, included: &dyn Fn(u8) -> bool, at_ms: u64) -> Option<(i64, i64)> {
+        let prices = || self.public_prices().filter(|price| included(price.category));
+        let of_default = prices().filter(|price| price.concession == 0).map(|price| price.amount).min();
+        let lowest = of_default.or_else(|| prices().map(|price| price.amount).min())?;
+        let highest = prices().map(|price| price.amount).max()?;
         // The calculation is monotonic, so the highest configured price gives the highest all-in price.
-        let highest = self.public_prices().map(|price| price.amount).max()?;
-        Some((self.starting_price(at_ms)?, self.price_list().ticket_price(highest, at_ms, SaleKind::Online)))
+        let all_in = |amount| self.price_list().ticket_price(amount, at_ms, SaleKind::Online);
+        Some((all_in(lowest), all_in(highest)))
     }
 
     /// Returns the early-bird tier that applies at `at_ms`, and its end in Unix milliseconds. Prices change at that

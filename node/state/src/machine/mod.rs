@@ -32,6 +32,7 @@ use bytes::Bytes;
 pub use command::{decode_command, encode_command};
 pub use extended::{ExtendedCommand, LogAnswer, LogCommand, RegisteredCommand};
 pub use handover_check::check_untrusted_step;
+use marquee_ledger::category_counts::SeatCounter;
 use marquee_ledger::record::encode_extension;
 use marquee_ledger::{
     EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, Request, journal,
@@ -155,6 +156,12 @@ impl GroupStateMachine {
     #[must_use]
     pub fn clock_offset_ms(&self) -> Arc<AtomicU64> {
         Arc::clone(&self.ahead_ms)
+    }
+
+    /// See [`Ledger::seat_counter`].
+    #[must_use]
+    pub fn seat_counter(&self) -> Arc<SeatCounter> {
+        self.ledger.seat_counter()
     }
 
     /// Caps the supported feature level, to behave like an earlier version.
