@@ -1,6 +1,7 @@
 //! Localized display text for seats, halls and refund policies, used on pages and in print.
 
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::layout::SeatKind;
 use marquee_ledger::{Order, OrderKind};
 use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::{HallMap, SeatLabel};
@@ -12,7 +13,7 @@ use marquee_texts::{FormattedTime, Texts};
 pub struct LineItem {
     /// The seat or area.
     pub place: String,
-    /// Concession, price category and any restricted-view notice.
+    /// Concession, price category, and any wheelchair space, companion seat or restricted view.
     pub kind: String,
     /// The formatted price.
     pub price: String,
@@ -25,9 +26,10 @@ pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced
     let none = String::new();
     let category =
         hall.map.categories.get(usize::from(priced.category)).map_or(&none, |category| &category.name);
+    let seat_kind = format_seat_kind(texts, hall, priced.place).unwrap_or_default();
     LineItem {
         place: format_seat(texts, hall, priced.place),
-        kind: [&concession, category, &restricted_view_notice(texts, hall, priced.place)]
+        kind: [&concession, category, &seat_kind, &restricted_view_notice(texts, hall, priced.place)]
             .into_iter()
             .filter(|words| !words.is_empty())
             .map(String::as_str)
@@ -84,7 +86,21 @@ fn restricted_view_notice(texts: Texts, hall: &HallMap, place: SeatOrArea) -> St
     if is_restricted { texts.t("seat-is-restricted").into_owned() } else { String::new() }
 }
 
-/// Formats a seat as `Stalls, row C, seat 12` or `Room, Table 1, seat 2`, or returns the area's name.
+fn format_seat_kind(texts: Texts, hall: &HallMap, place: SeatOrArea) -> Option<String> {
+    hall.seat_kind(place).map(|kind| texts.word("seat-is", kind))
+}
+
+/// Formats a ticket's seat where its [`LineItem::kind`] is not shown: `Stalls, row C, seat 12 (wheelchair space)`.
+pub fn format_seat_with_kind(texts: Texts, hall: &HallMap, place: SeatOrArea) -> String {
+    let seat = format_seat(texts, hall, place);
+    match format_seat_kind(texts, hall, place) {
+        Some(kind) => format!("{seat} ({kind})"),
+        None => seat,
+    }
+}
+
+/// Formats a seat as `Stalls, row C, seat 12` or `Room, Table 1, seat 2`, or returns the area's name. To name a ticket,
+/// use [`format_seat_with_kind`] or [`format_line_item`].
 pub fn format_seat(texts: Texts, hall: &HallMap, place: SeatOrArea) -> String {
     match place {
         SeatOrArea::Seat(seat) => hall.seat(seat).map_or_else(String::new, |seat| {
@@ -98,13 +114,19 @@ pub fn format_seat(texts: Texts, hall: &HallMap, place: SeatOrArea) -> String {
 }
 
 /// Returns the section, the row or table, and the seat number, each with the text key of its label on a
-/// ticket.
+/// ticket. The number of a wheelchair space or companion seat is labeled as such.
 pub const fn seat_label_parts(seat: SeatLabel<'_>) -> [(&'static str, &str); 3] {
-    let section = ("printed-section", seat.section);
-    match seat.table {
-        Some(table) => [section, ("printed-table", table), ("printed-chair", seat.number)],
-        None => [section, ("printed-row", seat.row), ("printed-seat", seat.number)],
-    }
+    let row = match seat.table {
+        Some(table) => ("printed-table", table),
+        None => ("printed-row", seat.row),
+    };
+    let number_key = match seat.flags.kind() {
+        SeatKind::Accessible => "wheelchair-space",
+        SeatKind::Companion => "companion-seat",
+        SeatKind::Standard if seat.table.is_some() => "printed-chair",
+        SeatKind::Standard => "printed-seat",
+    };
+    [("printed-section", seat.section), row, (number_key, seat.number)]
 }
 
 /// Returns a map link for directions to the venue.

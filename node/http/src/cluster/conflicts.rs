@@ -21,12 +21,14 @@ use marquee_state::catalog::migration::{self, ChangedRecord, RecordId, RecordKin
 use marquee_state::catalog::{self, Action, Actor};
 use marquee_state::directory::{self, ForcedTakeover, NodeStatus, Placement};
 use marquee_state::machine::{Answer, Command, encode_command};
+use marquee_texts::{Language, Texts};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::status_types::{CatalogChange, ConflictBody, ConflictSeat, ConflictsBody};
 use super::venue_names::resolve_venue_number;
 use super::{OperatorContext, PathName};
+use crate::api::display_text::format_seat_with_kind;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Caller, Id, Json, Query};
 use crate::problem::Problem;
@@ -291,10 +293,9 @@ fn render_conflict_seats(app: &App, order: &Order, owners: &[(u8, u128)]) -> Vec
     let mut owners = owners.iter();
     let place = |place: SeatOrArea| match place {
         SeatOrArea::Seat(seat) => {
-            let label = map.as_ref().and_then(|map| {
-                let label = map.seat(seat)?;
-                Some(format!("{}, row {}, seat {}", label.section, label.row, label.number))
-            });
+            let texts = Texts::for_language(Language::English);
+            let label = map.as_ref().map(|map| format_seat_with_kind(texts, map, place));
+            let label = label.filter(|label| !label.is_empty());
             let (there, order) = seat_status_in_new_group(order.id, owners.next().copied());
             ConflictSeat { place: label.unwrap_or_else(|| format!("seat {seat}")), there, order }
         }

@@ -151,8 +151,11 @@ pub(super) struct OfficeSeat {
     place_id: String,
     /// Section, row and seat.
     pub(super) place: String,
-    /// Concession and price category.
+    /// Concession, price category, and any wheelchair space, companion seat or restricted view.
     pub(super) kind: String,
+    /// `wheelchair` for a wheelchair space, or `companion` for a companion seat. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) seat_kind: Option<&'static str>,
     /// Price in minor units.
     pub(super) price: i64,
 }
@@ -245,6 +248,9 @@ struct BookingSearchQuery {
     include_unpaid: Option<bool>,
     /// Returns only the booking or reservation that has this seat in `performance_id`. `q` is then ignored.
     seat_id: Option<String>,
+    /// Returns only the bookings and reservations of `performance_id` that have a wheelchair space or companion seat.
+    /// `q` and `all_performances` are then ignored.
+    accessible: Option<bool>,
 }
 
 /// Door instructions for a booking.
@@ -287,7 +293,13 @@ impl OfficeSeat {
             SeatOrArea::Seat(seat) => shop.map.id_prefix().seat_id(seat),
             SeatOrArea::Area(area) => shop.map.id_prefix().area_id(area),
         };
-        Self { place_id: id.to_string(), place: words.place, kind: words.kind, price: priced.price }
+        Self {
+            place_id: id.to_string(),
+            place: words.place,
+            kind: words.kind,
+            seat_kind: shop.map.seat_kind(priced.place),
+            price: priced.price,
+        }
     }
 }
 
@@ -440,6 +452,7 @@ fn run_booking_search(
     let (mut found, next) = find_matches(app, office, sought, page)?;
     let mut lookup = Lookup::default();
     if let Some(text) = sought.q.as_deref().filter(|_text| is_counter && sought.seat_id.is_none())
+        && sought.accessible != Some(true)
         && sought.all_performances == Some(true)
         && page.decode_cursor::<search::VenueCursor>()?.is_none()
     {
@@ -529,6 +542,9 @@ fn find_matches(
             None,
         ));
     }
+    if sought.accessible == Some(true) {
+        return find_accessible(app, &performances, page);
+    }
     let is_per_purchase = sought.per_purchase == Some(true) && sought.all_performances == Some(true);
     let row_of = |order: &Order| if is_per_purchase { order.purchase_id() } else { order.id };
     let mut numbered = search::find_by_number(replica, office, text)?.unwrap_or_default();
@@ -569,6 +585,22 @@ fn find_matches(
         found.orders = numbered.orders.into_iter().chain(found.orders).collect();
     }
     Ok((found, next))
+}
+
+fn find_accessible(
+    app: &App,
+    performances: &[PerformanceId],
+    page: &Pagination,
+) -> Result<(Matches, Option<String>), Problem> {
+    if performances.is_empty() {
+        return Err(Problem::not_found("performance"));
+    }
+    let mut seats = Vec::with_capacity(performances.len());
+    for id in performances {
+        seats.push((*id, SeatResolver::for_published(app, *id)?.map.accessible_seats().collect()));
+    }
+    let (found, next) = search::find_by_seats(&app.replica, &seats, page.decode_cursor()?, page.limit)?;
+    Ok((found, next.and_then(encode_cursor)))
 }
 
 impl ReservationBody {

@@ -54,6 +54,9 @@ struct StockSeat {
     /// Whether the seat is adjacent to the previous one in this list.
     is_beside: bool,
     restricted_view: bool,
+    /// `wheelchair` for a wheelchair space, or `companion` for a companion seat. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat_kind: Option<&'static str>,
     /// Proportional to the squared distance from the hall's focal point; null without one. Lower is better.
     remoteness: Option<u32>,
 }
@@ -118,6 +121,7 @@ async fn list_stock(
                 row: label.row.to_owned(),
                 table: label.table.map(str::to_owned),
                 restricted_view: label.flags.is_restricted(),
+                seat_kind: label.kind_name(),
                 remoteness: map.map.squared_focal_distance(lot.seat as usize),
                 number: label.number.to_owned(),
                 price_category: map.category(lot.category).to_owned(),

@@ -24,7 +24,7 @@ use super::bookings::OfficeSeat;
 use super::fields::RequestLanguage;
 use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
-use crate::api::display_text::format_seat;
+use crate::api::display_text::format_seat_with_kind;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
@@ -143,8 +143,11 @@ pub(super) struct TicketHolderInfo {
     name: String,
     /// Section, row and seat.
     place: String,
-    /// Concession and price category.
+    /// Concession, price category, and any wheelchair space, companion seat or restricted view.
     kind: String,
+    /// `wheelchair` for a wheelchair space, or `companion` for a companion seat. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat_kind: Option<&'static str>,
     /// Index of the price category, as used in the door manifest's `bars`.
     category: u8,
     /// The box office's note for door staff.
@@ -186,11 +189,12 @@ impl TicketHolderInfo {
         texts: Texts,
     ) -> Option<Self> {
         let ticket = order.tickets.get(usize::from(index))?;
-        let OfficeSeat { place, kind, .. } = OfficeSeat::new(shop, texts, &ticket.place);
+        let OfficeSeat { place, kind, seat_kind, .. } = OfficeSeat::new(shop, texts, &ticket.place);
         Some(Self {
             name: order.holder(ticket).name.clone(),
             place,
             kind,
+            seat_kind,
             category: ticket.place.category,
             note: note.text.clone(),
             answers: DoorAnswer::list(order),
@@ -256,7 +260,7 @@ fn describe_replacement(
             && let Some(details) = app.selling.performance_details_or_draft(new.performance)
         {
             let hall = app.selling.seat_map(&details.performance)?;
-            let seat = format_seat(texts, &hall, new.tickets[index].place.place);
+            let seat = format_seat_with_kind(texts, &hall, new.tickets[index].place.place);
             if new.performance == old.performance {
                 return Ok(Some(seat));
             }

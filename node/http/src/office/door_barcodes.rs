@@ -30,8 +30,11 @@ struct DoorBarcodeTicket {
     id: TicketId,
     /// Section, row and seat.
     place: String,
-    /// Concession and price category.
+    /// Concession, price category, and any wheelchair space, companion seat or restricted view.
     kind: String,
+    /// `wheelchair` for a wheelchair space, or `companion` for a companion seat. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat_kind: Option<&'static str>,
     /// Index of the price category, as used in `bars`.
     category: u8,
     /// The serial number of a series barcode. That of an old barcode is always 0.
@@ -78,8 +81,8 @@ impl DoorBarcodes {
 
 impl DoorBarcodeTicket {
     fn new(door: &Door<'_>, id: TicketId, seat: &PricedSeat, serial: Option<u32>) -> Self {
-        let OfficeSeat { place, kind, .. } = OfficeSeat::new(&door.shop, door.texts, seat);
-        Self { id, place, kind, category: seat.category, serial }
+        let OfficeSeat { place, kind, seat_kind, .. } = OfficeSeat::new(&door.shop, door.texts, seat);
+        Self { id, place, kind, seat_kind, category: seat.category, serial }
     }
 }
 

@@ -34,7 +34,7 @@ pub(super) struct EncryptedTicketHolder {
     /// Lookup tag: the first 16 bytes of the SHA-256 of `tag:` and the code, in base64url.
     tag: String,
     /// A 12-byte nonce followed by the AES-256-GCM ciphertext, in base64url.
-    /// The plaintext is JSON with `name`, `place`, `kind`, `category`, `note` and any `answers` and `add_ons`.
+    /// The plaintext is JSON with `name`, `place`, `kind`, `category`, `note` and any `seat_kind`, `answers` and `add_ons`.
     /// The key is the SHA-256 of `key:` and the code.
     sealed: String,
 }

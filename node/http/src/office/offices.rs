@@ -104,6 +104,9 @@ struct OfficePerformance {
     donation: Option<String>,
     /// False if a payment link could not be paid, because there is no gateway and no bank transfer.
     accepts_payment_link: bool,
+    /// Whether the hall has wheelchair spaces or companion seats. Omitted if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_accessible_seats: bool,
 }
 
 /// A product that is sold with tickets.
@@ -278,6 +281,7 @@ async fn list_office_performances(
             add_ons: add_ons.collect(),
             donation: list.rules.donation.as_ref().map(|donation| donation.name.clone()),
             accepts_payment_link: app.selling.accepts_payment_link(&[performance.id]),
+            has_accessible_seats: map.accessible_seats().next().is_some(),
         });
     }
     Ok(axum::Json(PagedList::new(items, dates.last().filter(|_last| dates.len() == page.limit))))

@@ -20,7 +20,7 @@ use super::fields::NAME_CHARS_MAX;
 use super::offices::OfficePrice;
 use super::staff::office_venue;
 use super::tills::TillContext;
-use crate::api::display_text::format_seat;
+use crate::api::display_text::format_seat_with_kind;
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::halls::run_blocking;
 use crate::extract::{Json, PagedList, Pagination, Query};
@@ -124,8 +124,11 @@ pub(super) struct OfficeSubscriber {
 struct TillRenewalSeat {
     /// The id of the seat or area.
     id: String,
-    /// The seat's label.
+    /// The seat's label, which marks a wheelchair space or companion seat.
     place: String,
+    /// `wheelchair` for a wheelchair space, or `companion` for a companion seat. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat_kind: Option<&'static str>,
     /// The concession's key.
     concession: String,
 }
@@ -257,7 +260,12 @@ impl TillRenewal {
                 SeatOrArea::Seat(seat) => map.id_prefix().seat_id(seat),
                 SeatOrArea::Area(area) => map.id_prefix().area_id(area),
             };
-            TillRenewalSeat { id: id.to_string(), place: format_seat(texts, &map, place), concession }
+            TillRenewalSeat {
+                id: id.to_string(),
+                place: format_seat_with_kind(texts, &map, place),
+                seat_kind: map.seat_kind(place),
+                concession,
+            }
         };
         let Renewal { id, buyer, seats, .. } = renewal;
         Ok(Self {

@@ -124,6 +124,9 @@ struct HeldSeatBody<'a> {
     row: &'a str,
     /// The seat's number.
     number: &'a str,
+    /// `wheelchair` for a wheelchair space, or `companion` for a companion seat. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat_kind: Option<&'static str>,
     /// The price category's key.
     price_category: &'a str,
     /// The concession's key.
@@ -368,6 +371,7 @@ impl SeatResolver {
                         section: label.map_or("", |label| label.section),
                         row: label.map_or("", |label| label.row),
                         number: label.map_or("", |label| label.number),
+                        seat_kind: label.and_then(|label| label.kind_name()),
                         price_category: self.map.category(priced.category),
                         concession,
                         price,

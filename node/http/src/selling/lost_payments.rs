@@ -10,7 +10,7 @@ use marquee_texts::{Language, Texts};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::api::display_text::format_seat;
+use crate::api::display_text::format_seat_with_kind;
 use crate::api::references::MoneyBody;
 use crate::extract::{Caller, IdempotencyKey, Json};
 use crate::problem::Problem;
@@ -64,7 +64,7 @@ fn format_seats(app: &App, purchase: &Purchase) -> Option<Vec<String>> {
         return None;
     }
     let (hall, texts) = (app.selling.seat_map(&performance).ok()?, Texts::for_language(Language::English));
-    Some(purchase.seats.iter().map(|seat| format_seat(texts, &hall, seat.place)).collect())
+    Some(purchase.seats.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect())
 }
 
 /// The way to resolve a lost payment.

@@ -18,7 +18,7 @@ use marquee_state::partition::Partition;
 use marquee_texts::{FormattedTime, Texts};
 
 use super::purchase_summary::PurchaseSummary;
-use crate::api::display_text::{format_seat, title_with_formats};
+use crate::api::display_text::{format_seat_with_kind, title_with_formats};
 use crate::api::start_text::format_start;
 use crate::{App, Problem};
 
@@ -334,7 +334,9 @@ impl PurchaseItem {
             date = Some(ItemDate { starts_at_ms, start });
             let hall = app.selling.seat_map(&performance.performance)?;
             seats.extend(
-                order.valid_tickets().map(|(_index, ticket)| format_seat(texts, &hall, ticket.place.place)),
+                order
+                    .valid_tickets()
+                    .map(|(_index, ticket)| format_seat_with_kind(texts, &hall, ticket.place.place)),
             );
         }
         Ok(Some(Self {

@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 
 use super::card_text::{card_label, refund_label};
 use super::purchase_details::{ItemState, PurchaseDetails};
-use crate::api::display_text::{format_seat, title_with_formats};
+use crate::api::display_text::{format_seat_with_kind, title_with_formats};
 use crate::api::start_text::format_start;
 use crate::{App, Problem};
 
@@ -150,7 +150,7 @@ impl CurrentBooking {
             performance: format!("{}, {}", title_with_formats(texts, &details), start.text),
             seats: order
                 .valid_tickets()
-                .map(|(_index, ticket)| format_seat(texts, &hall, ticket.place.place))
+                .map(|(_index, ticket)| format_seat_with_kind(texts, &hall, ticket.place.place))
                 .collect(),
             href: None,
         }))

@@ -1,7 +1,7 @@
 //! The e-mail with the payment link of a phone order.
 
 use marquee_cluster::queries::phone_orders::PhoneOrderQuery;
-use marquee_http::api::display_text::{format_seat, format_venue, title_with_formats};
+use marquee_http::api::display_text::{format_seat_with_kind, format_venue, title_with_formats};
 use marquee_http::api::start_text::format_start;
 use marquee_http::office::phone_orders::payment_link_url;
 use marquee_http::{App, Problem};
@@ -48,7 +48,7 @@ pub(super) async fn compose_payment_link(
         let date = details_of(hold)?;
         let hall = app.selling.seat_map(&date.performance)?;
         let mut lines = vec![title_with_formats(texts, &date)];
-        lines.extend(hold.places.iter().map(|seat| format_seat(texts, &hall, seat.place)));
+        lines.extend(hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)));
         let heading = format_start(texts, date.performance.schedule.starts_at_ms, &date.zone, 0).text;
         blocks.push(DateBlock { heading, lines, note: None });
     }

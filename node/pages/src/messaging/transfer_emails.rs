@@ -1,6 +1,6 @@
 //! E-mails to the recipient or holder of a transferred ticket. They reveal nothing else about the booking.
 
-use marquee_http::api::display_text::format_seat;
+use marquee_http::api::display_text::format_seat_with_kind;
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::ticket_pdf::render_tickets_pdf;
 use marquee_http::{Problem, selling::bookings, selling::guest_tokens};
@@ -66,7 +66,7 @@ impl MessageComposer {
         };
         let mut words = context.compose_notice(notice);
         words.branding = Some(EmailBranding::for_seller(&self.0, texts, showing, Some(&order)));
-        let place = |ticket: &Ticket| format_seat(texts, &hall, ticket.place.place);
+        let place = |ticket: &Ticket| format_seat_with_kind(texts, &hall, ticket.place.place);
         let see = || texts.t("letter-see-tickets").into_owned();
         let mut papers = Vec::new();
         match what {
@@ -118,8 +118,9 @@ impl MessageComposer {
         view.package = None;
         for item in &mut view.items {
             let hall = self.0.selling.seat_map(&item.performance.performance)?;
-            let seats =
-                tickets.iter().map(|index| format_seat(texts, &hall, order.tickets[*index].place.place));
+            let seats = tickets
+                .iter()
+                .map(|index| format_seat_with_kind(texts, &hall, order.tickets[*index].place.place));
             item.seats = seats.collect();
         }
         Ok(view)

@@ -6,7 +6,7 @@ use askama::Template;
 use axum::http::{Uri, header};
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
+use marquee_http::api::display_text::{format_line_item, format_order_refund_terms, format_seat_with_kind};
 use marquee_http::extract::Id;
 use marquee_http::selling::card_text::describe_card_refunds;
 use marquee_http::{kinds, selling::guest_tokens};
@@ -49,6 +49,8 @@ struct CancellableTicket {
     /// Whether the ticket is preselected. Transferred tickets are not.
     is_chosen: bool,
     place: String,
+    /// The seat with its kind, for the review, which does not show `words`.
+    label: String,
     price: String,
     refund: String,
     /// The ticket type, its price and its refund.
@@ -143,10 +145,11 @@ fn build_page(
             continue;
         }
         let words = format_line_item(texts, &hall, &details.performance.sale, &ticket.place);
+        let label = format_seat_with_kind(texts, &hall, ticket.place.place);
         if !cancellable.contains(&index) {
             let prohibition = check_cancellation(order, role, &door, index).err();
             let reason = prohibition.and_then(|prohibition| describe_restriction(texts, prohibition));
-            excluded.extend(reason.map(|reason| ExcludedTicket { place: words.place, reason }));
+            excluded.extend(reason.map(|reason| ExcludedTicket { place: label, reason }));
             continue;
         }
         indices.push(index);
@@ -155,6 +158,7 @@ fn build_page(
             id: ticket_id.to_string(),
             is_chosen: ticket.gift.is_none(),
             place: words.place,
+            label,
             words: texts.with3(
                 "cancel-line",
                 ("kind", &words.kind),

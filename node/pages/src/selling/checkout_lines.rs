@@ -3,7 +3,7 @@
 use marquee_cluster::replica::Failure;
 use marquee_formats::amount::format_decimal;
 use marquee_http::api::display_text::{
-    distinct_hall_name, format_line_item, format_seat, format_venue, title_with_formats,
+    distinct_hall_name, format_line_item, format_seat_with_kind, format_venue, title_with_formats,
 };
 use marquee_http::api::start_text::format_start;
 use marquee_http::{Problem, kinds};
@@ -134,7 +134,7 @@ impl LineView {
             if kind.is_admission() {
                 let hall = page_context.app.selling.seat_map(&details.performance)?;
                 let seats: Vec<_> =
-                    hold.places.iter().map(|seat| format_seat(texts, &hall, seat.place)).collect();
+                    hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect();
                 row.kind = seats.join(" · ");
             } else {
                 row.place = format!("{} × {}", hold.places.len(), row.place);

@@ -4,7 +4,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use icalendar::{Calendar, Component, EventStatus};
 use marquee_formats::calendar;
-use marquee_http::api::display_text::format_seat;
+use marquee_http::api::display_text::format_seat_with_kind;
 use marquee_http::extract::{CanonicalUrl, Id, Query};
 use marquee_http::selling::sold_cards::cards_pdf_response;
 use marquee_http::selling::ticket_pdf::{PaperSizeQuery, orders_pdf_response};
@@ -132,7 +132,7 @@ fn build_calendar<'t>(
     let hall = app.selling.seat_map(&showing.performance)?;
     let places: Vec<_> = valid
         .into_iter()
-        .map(|(_index, ticket)| format_seat(ENGLISH_TEXTS, &hall, ticket.place.place))
+        .map(|(_index, ticket)| format_seat_with_kind(ENGLISH_TEXTS, &hall, ticket.place.place))
         .collect();
     let brand = Branding::for_event(&app.selling, &showing.event);
     let organizer = brand.seller.map(|_id| format!("\nOrganizer: {}", brand.name)).unwrap_or_default();

@@ -4,7 +4,7 @@
 use askama::Template;
 use axum::http::header;
 use axum::response::Response;
-use marquee_http::api::display_text::{format_seat, format_venue};
+use marquee_http::api::display_text::{format_seat_with_kind, format_venue};
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::waitlist_offers::{
@@ -238,7 +238,7 @@ pub(crate) fn describe_offer(
     let (hall, now_ms) = (app.selling.seat_map(&details.performance)?, app.now_ms());
     let deadline_ms = offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms);
     let mut lines: Vec<String> =
-        hold.places.iter().map(|seat| format_seat(texts, &hall, seat.place)).collect();
+        hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect();
     lines.push(texts.with(
         "waitlist-total",
         "total",

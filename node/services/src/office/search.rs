@@ -1,7 +1,7 @@
 //! Finds orders and reservations for counter and door staff. It reads only the office's ledger and this node's
 //! catalog copy, so it works offline. The functions block; call them on a blocking thread.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::queries::indexed::{IndexQuery, Selection};
@@ -17,7 +17,7 @@ use marquee_ledger::change::SeatStatus;
 use marquee_ledger::layout::SeatIndex;
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::packages::{MAX_RENEWALS, Renewal, RenewalStatus};
-use marquee_ledger::{OfficeId, Order, OrderId, PackageId, PerformanceId, RenewalId};
+use marquee_ledger::{HoldId, OfficeId, Order, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_search::fold::fold;
 use marquee_state::catalog::entity::Performance;
 
@@ -281,6 +281,42 @@ pub fn find_by_seat(
             }
             Some((SeatStatus::Free | SeatStatus::Killed, _)) | None => Matches::default(),
         })
+    })
+}
+
+/// Returns a page of the orders that have one of a performance's listed seats, oldest first, and the cursor of the next
+/// page. The first page has all such reservations.
+pub fn find_by_seats(
+    replica: &Replica,
+    seats: &[(PerformanceId, Vec<SeatIndex>)],
+    after: Option<OrderId>,
+    limit: usize,
+) -> Result<(Matches, Option<OrderId>), Failure> {
+    read_ledger(replica, |ledger| {
+        let mut orders = BTreeSet::new();
+        let mut reservations = Vec::new();
+        for (performance, seats) in seats {
+            let mut holds = BTreeSet::new();
+            for seat in seats {
+                match ledger.seat_owner(*performance, *seat)? {
+                    Some((SeatStatus::Booked, owner)) => _ = orders.insert(OrderId(owner)),
+                    Some((SeatStatus::Held, owner)) => _ = holds.insert(HoldId(owner)),
+                    Some((SeatStatus::Free | SeatStatus::Killed, _)) | None => {}
+                }
+            }
+            // An order that awaits a bank transfer still holds its seats.
+            for id in &holds {
+                orders.extend(ledger.hold(*id)?.and_then(|hold| hold.order));
+            }
+            if after.is_none() && !holds.is_empty() {
+                let open = ledger.reservations(*performance)?;
+                reservations.extend(open.into_iter().filter(|(id, ..)| holds.contains(id)));
+            }
+        }
+        let mut remaining = orders.into_iter().filter(|id| Some(*id) > after);
+        let page: Vec<OrderId> = remaining.by_ref().take(limit).collect();
+        let next = remaining.next().and(page.last().copied());
+        Ok((Matches::new(ledger.orders(&page)?, reservations), next))
     })
 }
 

@@ -8,7 +8,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use marquee_cluster::replica::Failure;
-use marquee_ledger::layout::SeatIndex;
+use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::layout::{SeatIndex, SeatKind};
 use marquee_ledger::{FatalError, HallId};
 use marquee_state::catalog::seat_map::{SeatFlags, SeatMap, StandingArea};
 use moka::sync::Cache;
@@ -122,6 +123,18 @@ impl fmt::Display for SeatOrAreaId {
     }
 }
 
+impl SeatLabel<'_> {
+    /// Returns `wheelchair` for a wheelchair space, `companion` for a companion seat, and otherwise `None`.
+    #[must_use]
+    pub const fn kind_name(&self) -> Option<&'static str> {
+        match self.flags.kind() {
+            SeatKind::Standard => None,
+            SeatKind::Accessible => Some("wheelchair"),
+            SeatKind::Companion => Some("companion"),
+        }
+    }
+}
+
 impl HallMap {
     /// Indexes a hall's seat map. Returns `None` if the map is inconsistent.
     #[must_use]
@@ -198,6 +211,21 @@ impl HallMap {
             category: self.category(self.map.seats.categories[at]),
             flags: self.map.seats.flags[at],
         })
+    }
+
+    /// Returns the `seat_kind` of the API and the exports: a seat's [`SeatLabel::kind_name`], or `None` for an area.
+    #[must_use]
+    pub fn seat_kind(&self, place: SeatOrArea) -> Option<&'static str> {
+        match place {
+            SeatOrArea::Seat(seat) => self.seat(seat)?.kind_name(),
+            SeatOrArea::Area(_area) => None,
+        }
+    }
+
+    /// Returns the wheelchair spaces and companion seats.
+    pub fn accessible_seats(&self) -> impl Iterator<Item = SeatIndex> {
+        let seats = (0..).zip(&self.map.seats.flags);
+        seats.filter(|(_seat, flags)| flags.kind() != SeatKind::Standard).map(|(seat, _flags)| seat)
     }
 
     /// Returns an area and the name of its section.

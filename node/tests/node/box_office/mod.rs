@@ -23,6 +23,7 @@ mod prices;
 mod purchase_lookup;
 mod reports;
 mod returns;
+mod seat_kinds;
 mod shared_venue;
 mod statements;
 mod tills;

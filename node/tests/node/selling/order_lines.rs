@@ -150,7 +150,10 @@ async fn lines_and_answers_reach_the_booking_the_order_page_and_the_export() {
     let details = "diet: <b>Vegan,\"Ada Ltd\n1 Main St\"";
     let tenders = format!("54.70{}", ",0.00".repeat(7));
     for (query, end) in [
-        ("", format!(",45.00,4.50,0.00,0.00,,{details},5.20,,{tenders},,<b>Vegan,0.00,,,,,,,0.00,0.00,\r\n")),
+        (
+            "",
+            format!(",45.00,4.50,0.00,0.00,,{details},5.20,,{tenders},,<b>Vegan,0.00,,,,,,,0.00,0.00,,\r\n"),
+        ),
         (
             "?per=order",
             format!(
@@ -221,12 +224,12 @@ async fn exports_name_add_ons_and_keep_a_column_for_a_replaced_question() {
         let lines: Vec<&str> = body_text(&table).lines().collect();
         assert!(
             lines[0].ends_with(&format!(
-                ",order_add_on_items,{columns},order_paid_elsewhere,{last},order_paid_gift_card,order_basket_share,package"
+                ",order_add_on_items,{columns},order_paid_elsewhere,{last},order_paid_gift_card,order_basket_share,package,seat_kind"
             )),
             "{lines:?}"
         );
-        assert!(lines[1].ends_with(&format!(",2 × Program,{cells},0.00,,,,,,,0.00,0.00,")), "{lines:?}");
-        assert!(lines[2].ends_with(&format!(",,{cells},,,,,,,,,,")), "{lines:?}");
+        assert!(lines[1].ends_with(&format!(",2 × Program,{cells},0.00,,,,,,,0.00,0.00,,")), "{lines:?}");
+        assert!(lines[2].ends_with(&format!(",,{cells},,,,,,,,,,,")), "{lines:?}");
     }
     let earlier = browser.get("/organizer/orders.csv?per=order&to=2020-01-01").await;
     assert!(

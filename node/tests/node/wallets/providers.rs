@@ -97,7 +97,7 @@ impl MockProviders {
         Self { told, toml, folder, _serving: serving }
     }
 
-    pub(super) fn settings(&self) -> Settings {
+    pub(crate) fn settings(&self) -> Settings {
         Settings::parse(&self.toml, "wallets.toml").unwrap()
     }
 

@@ -220,6 +220,9 @@ pub struct TicketBody {
     number: Option<String>,
     /// The area's name; null for a seat.
     area: Option<String>,
+    /// `wheelchair` for a wheelchair space, or `companion` for a companion seat. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seat_kind: Option<&'static str>,
     /// The price category's key.
     price_category: String,
     /// The concession's key.
@@ -494,6 +497,7 @@ impl<'a> OrderRenderer<'a> {
             row: derived.row.map(str::to_owned),
             number: derived.number.map(str::to_owned),
             area: derived.area.map(str::to_owned),
+            seat_kind: self.map.seat_kind(place.place),
             price_category: self.map.category(place.category).to_owned(),
             concession: derived.concession.to_owned(),
             price: MoneyBody::new(place.price, order.currency),

@@ -200,7 +200,7 @@ fn history_rows(
         } else {
             Vec::new()
         };
-        let seats: Vec<String> = section.tickets.iter().map(|ticket| ticket.place.clone()).collect();
+        let seats: Vec<String> = section.tickets.iter().map(|ticket| ticket.label.clone()).collect();
         let history = OrderHistory {
             seats: &seats,
             attendance: &section.attendance,

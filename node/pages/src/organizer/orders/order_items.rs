@@ -1,7 +1,7 @@
 //! The items of a purchase on the seller's order page, each with its tickets and the actions that cover only it.
 
 use marquee_http::Problem;
-use marquee_http::api::display_text::{distinct_hall_name, format_venue};
+use marquee_http::api::display_text::{distinct_hall_name, format_seat_with_kind, format_venue};
 use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 use marquee_ledger::answers::AnswerChange;
 use marquee_ledger::ids::CardId;
@@ -64,6 +64,8 @@ pub(in crate::organizer) struct ItemSection {
 pub(in crate::organizer) struct TicketRow {
     pub(in crate::organizer) place: String,
     pub(in crate::organizer) kind: String,
+    /// Names the ticket in the order's lines and history.
+    pub(in crate::organizer) label: String,
     pub(in crate::organizer) price: String,
     pub(in crate::organizer) status: Badge,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
@@ -224,6 +226,7 @@ fn ticket_rows(
         Ok::<_, Problem>(TicketRow {
             place: words.place,
             kind: words.kind,
+            label: format_seat_with_kind(localizer.texts(), &hall, ticket.place.place),
             card,
             refund_obstacle: state.and_then(|state| {
                 if state.card.is_adjusted {

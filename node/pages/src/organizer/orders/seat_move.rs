@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_http::api::display_text::format_seat;
+use marquee_http::api::display_text::format_seat_with_kind;
 use marquee_http::extract::Id;
 use marquee_http::selling::exchanges::parse_selection;
 use marquee_http::selling::purchase_details::PurchaseDetails;
@@ -60,7 +60,9 @@ pub(in crate::organizer) async fn show_seat_move(
         }
         let localizer = &organizer.localizer;
         let hall = organizer.app.selling.seat_map(&flow.dates[0].performance)?;
-        page.seats.extend(flow.series.seats.iter().map(|seat| format_seat(localizer.texts(), &hall, seat.0)));
+        page.seats.extend(
+            flow.series.seats.iter().map(|seat| format_seat_with_kind(localizer.texts(), &hall, seat.0)),
+        );
         page.dates.extend(flow.dates.iter().map(|date| {
             let start = localizer.format_time(date.performance.schedule.starts_at_ms, &date.zone);
             format!("{}, {}", date.event.facts.title, start.text)

@@ -7,7 +7,7 @@ use axum::http::Uri;
 use axum::response::Response;
 use marquee_cluster::queries::contacts::ContactsQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
-use marquee_http::api::display_text::format_seat;
+use marquee_http::api::display_text::{format_seat, format_seat_with_kind};
 use marquee_http::extract::Id;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::SeatOrArea;
@@ -40,6 +40,8 @@ const SUBSCRIBERS: Spreadsheet = Spreadsheet {
         "seat_count",
         "seats",
         "dates_without_ticket",
+        "wheelchair_spaces",
+        "companion_seats",
     ],
 };
 
@@ -94,8 +96,10 @@ pub(crate) async fn export(
             Cell::text(row.next_season),
             row.order.map_or(Cell::Empty, |order| Cell::text(BookingNumber::from(order).to_string())),
             Cell::Integer(row.seats.len() as i64),
-            Cell::text(list.seat_names(row).join("; ")),
+            list.seats_cell(row, None),
             Cell::text(lacking.join("; ")),
+            list.seats_cell(row, Some("wheelchair")),
+            list.seats_cell(row, Some("companion")),
         ]
     });
     Ok(SUBSCRIBERS.respond(Format::from_uri(&uri), rows.collect()))
@@ -207,13 +211,21 @@ impl SubscriberList {
 
     pub(super) fn seat_names(&self, row: &Subscriber) -> Vec<String> {
         let Some(hall) = &row.hall else { return Vec::new() };
-        row.seats.iter().map(|(seat, _ticket_type)| format_seat(self.texts, hall, *seat)).collect()
+        row.seats.iter().map(|(seat, _ticket_type)| format_seat_with_kind(self.texts, hall, *seat)).collect()
+    }
+
+    /// Lists a subscriber's seats for the download: all of them, or only those of one [kind](HallMap::seat_kind).
+    fn seats_cell(&self, row: &Subscriber, kind: Option<&str>) -> Cell {
+        let Some(hall) = &row.hall else { return Cell::text("") };
+        let seats = row.seats.iter().map(|(seat, _ticket_type)| *seat);
+        let listed = seats.filter(|seat| kind.is_none() || hall.seat_kind(*seat) == kind);
+        Cell::text(listed.map(|seat| format_seat(self.texts, hall, seat)).collect::<Vec<_>>().join("; "))
     }
 
     pub(super) fn describe_conflicts(&self, row: &Subscriber) -> Vec<String> {
         let Some(hall) = &row.hall else { return Vec::new() };
         let taken = row.taken_seats().into_iter().map(|(date, seat)| {
-            let seat = format_seat(self.texts, hall, seat);
+            let seat = format_seat_with_kind(self.texts, hall, seat);
             self.texts.with2("renewals-seat-taken", "seat", seat, "when", self.date_name(&date))
         });
         let ticketed = row

@@ -218,6 +218,7 @@ async fn stream_orders(
     more_columns.push(Cell::text("old_order_number"));
     more_columns.extend(last_columns.map(Cell::text));
     more_columns.push(Cell::text("package"));
+    more_columns.extend(matches!(per, RowUnit::Ticket).then(|| Cell::text("seat_kind")));
     let app = app.clone();
     let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
         next_rows(app.clone(), reader, per, keys.clone())
@@ -250,6 +251,7 @@ fn build_rows(
             .performance_details_or_draft(exported.order.performance)
             .ok_or_else(|| Problem::not_found("performance"))?;
         let first_row = rows.len();
+        let mut seat_kinds = Vec::new();
         match per {
             RowUnit::Order => rows.push(order_row(exported, &details)),
             RowUnit::Ticket => {
@@ -257,6 +259,8 @@ fn build_rows(
                 // An order has at most 200 tickets, so the index fits in a `u8`.
                 let tickets = (0..).zip(&exported.order.tickets);
                 rows.extend(tickets.map(|(nth, ticket)| ticket_row(exported, &details, &hall, nth, ticket)));
+                seat_kinds
+                    .extend(exported.order.tickets.iter().map(|ticket| hall.seat_kind(ticket.place.place)));
             }
         }
         let old_number = exported.order.intent.as_deref().filter(|_number| exported.order.is_imported());
@@ -273,6 +277,7 @@ fn build_rows(
             let share = || Cell::Money(basket_share(exported), exported.order.currency);
             row.push(if nth == 0 { share() } else { Cell::Empty });
             row.push(exported.order.package_name().map_or(Cell::Empty, Cell::text));
+            row.extend(seat_kinds.get(nth).map(|kind| kind.map_or(Cell::Empty, Cell::text)));
         }
     }
     Ok(rows)

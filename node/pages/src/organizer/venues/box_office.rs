@@ -100,6 +100,7 @@ struct PerformanceOption {
     starts_at: String,
     ends_at: Option<String>,
     is_cancelled: bool,
+    has_accessible_seats: bool,
 }
 
 #[derive(Deserialize)]
@@ -202,6 +203,10 @@ fn performance_options(
             starts_at: format_timestamp(starts_at_ms),
             ends_at: details.performance.schedule.known_end_ms().map(format_timestamp),
             is_cancelled,
+            has_accessible_seats: details
+                .hall
+                .map_summary(details.performance.seat_map_version)
+                .is_some_and(|map| map.accessible > 0),
         })
     });
     Ok(options.collect())

@@ -3,7 +3,7 @@
 use askama::Template;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_http::api::display_text::{format_seat, format_venue};
+use marquee_http::api::display_text::{format_seat_with_kind, format_venue};
 use marquee_http::extract::{Id, Query};
 pub(crate) use marquee_http::office::phone_orders::renewal_path;
 use marquee_http::selling::guest_tokens;
@@ -194,7 +194,10 @@ impl RenewalOffer {
                 amount: price.amount,
                 is_chosen: is_kept && index == chosen,
             });
-            seats.push(KeptSeat { label: format_seat(texts, &hall, *place), types: types.collect() });
+            seats.push(KeptSeat {
+                label: format_seat_with_kind(texts, &hall, *place),
+                types: types.collect(),
+            });
         }
         Ok(seats)
     }
