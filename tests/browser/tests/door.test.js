@@ -172,6 +172,35 @@ test("a series barcode admits once offline, unless that date's ticket was offere
   assert.equal(await phone.scan(offered.series_barcode), "given_away");
 });
 
+test("wheelchair spaces are listed, checked in and printed, and an offline scan highlights them", async (t) => {
+  const venue = await newVenue();
+  const block = { rows: "A-B", seats: 4, at: [0, 5], accessible: [{ rows: "A", seats: "1" }], companion: [{ rows: "A", seats: "2" }] };
+  const seat_map = { price_categories: [{ key: "front", name: "Front", color: "#8e5bd0" }], sections: [{ key: "stalls", name: "Stalls", price_category: "front", blocks: [block] }] };
+  const hall = await organizer("POST", `/v1/venues/${venue.venue}/halls`, { name: "Annex", seat_map });
+  const { starts_at } = await organizer("GET", `/v1/performances/${venue.tonight}`);
+  const { id } = await organizer("POST", "/v1/performances", { event_id: venue.event, hall_id: hall.id, currency: "USD", starts_at, prices: [{ category: "front", amount: 6200 }] });
+  await venue.sell(1, id, "Sam Standard");
+  const { tickets } = await api(node.url)("POST", `/v1/events/${venue.event}/bookings`, {
+    performance_id: id, best_available: { quantity: 3, accessible: true }, payment: { method: "card_ok" }, email: "wanda@example.org", name: "<b>Wanda",
+  }, { "idempotency-key": randomUUID(), prefer: "wait=30" });
+  const phone = await scannerAt(t, venue, "North", { maySearch: true });
+  const found = phone.page.getByTestId("found");
+  await phone.button("Wheelchair spaces and companion seats").click();
+  await phone.button("Print").waitFor();
+  assert.equal(await found.getByRole("listitem").count(), 2);
+  assert.match(await found.textContent(), /<b>Wanda.*row A, seat 1.*wheelchair space.*row A, seat 2.*companion seat/s);
+  assert.deepEqual(await violations(phone.page), []);
+  assert.equal(await phone.verdict(() => found.getByRole("listitem").last().getByRole("button").click()), "admitted");
+  await phone.page.keyboard.press("Escape");
+  await phone.page.emulateMedia({ media: "print" });
+  assert.deepEqual([await found.isVisible(), await phone.page.getByRole("button").count()], [true, 0]);
+  await phone.page.emulateMedia({ media: "screen" });
+
+  phone.wifi.state = "down";
+  assert.equal(await phone.scan(tickets.find((ticket) => ticket.seat_kind === "wheelchair").code), "admitted, alone");
+  assert.match(await phone.page.locator(".door-note").textContent(), /wheelchair space/);
+});
+
 test("a pause within a code is bridged, and unreadable input gets a neutral hint", async (t) => {
   const venue = await newVenue();
   const { codes, tickets } = await venue.sell(2);

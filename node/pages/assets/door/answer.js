@@ -49,7 +49,7 @@ export class Answer {
       button(t("door-next"), () => this.close(), "wide"));
     this.element.showModal();
     signal(tone);
-    if (tone === "go" && !ticket?.note && bookingNotes(ticket ?? {}, t("door-add-ons")).length === 0) this.#timer = setTimeout(() => this.close(), GREEN_MS);
+    if (tone === "go" && !ticket?.note && !ticket?.seat_kind && bookingNotes(ticket ?? {}, t("door-add-ons")).length === 0) this.#timer = setTimeout(() => this.close(), GREEN_MS);
   }
 
   close() {
@@ -64,7 +64,7 @@ export class Answer {
     return make("div", { class: "door-ticket" },
       paragraph("door-place", ticket.exchanged_for ? undefined : place),
       paragraph("door-name", name),
-      paragraph("", kind),
+      paragraph(ticket.seat_kind ? "door-note" : "", kind),
       ...[note, ...bookingNotes(ticket, t("door-add-ons"))].map((text) => paragraph("door-note", text)),
       paragraph("door-stub", dotted(title, when(this.#lists, starts_at), booking_number)));
   }

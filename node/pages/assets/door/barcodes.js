@@ -4,7 +4,7 @@ import { digestOf } from "./codes.js";
 import { revocation } from "./lists.js";
 
 /** @import { Lists } from "./lists.js" */
-/** @typedef {{place: string, kind: string, category: number}} Seat */
+/** @typedef {{place: string, kind: string, seat_kind?: string, category: number}} Seat */
 /** @typedef {{version: string, tickets?: Record<string, Seat & {id: string, serial?: number}>}} OldBarcodes */
 /** @typedef {{code: string, ticket: string, performance: string, serial: number, startsAtMs: number, seat: Seat}} OldTicket */
 

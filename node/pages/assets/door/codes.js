@@ -1,7 +1,7 @@
 /** Ticket codes: what they say, whether they are signed, and the name that each unseals. See node/services/src/selling/codes.rs. */
 
 /** @typedef {{keyNumber: number, ticket: string, counter: number, performance: string, office: string, serial: number, startsAtMs: number}} Claims */
-/** @typedef {{name: string, place: string, kind: string, category: number, note: string} & import("../office/booking-notes.js").Extras} Bearer */
+/** @typedef {{name: string, place: string, kind: string, seat_kind?: string, category: number, note: string} & import("../office/booking-notes.js").Extras} Bearer */
 
 export const TICKET_PREFIX = "MQ1.";
 /** A ticket code at the end of the input. Stray key presses or an aborted scan may precede it. */

@@ -71,11 +71,16 @@ export class Line {
    * @param {Asking} [asking]
    */
   async all(path, asking) {
-    const items = [];
+    return (await this.pages(path, asking)).flatMap((page) => page.items);
+  }
+
+  /** @type {(path: string, asking?: Asking) => Promise<any[]>} Reads all pages of a list. */
+  async pages(path, asking) {
+    const pages = [];
     for (let cursor = ""; ; ) {
       const page = await this.ask(`${path}${path.includes("?") ? "&" : "?"}limit=200${cursor}`, asking);
-      items.push(...page.items);
-      if (!page.next) return items;
+      pages.push(page);
+      if (!page.next) return pages;
       cursor = `&cursor=${page.next}`;
     }
   }

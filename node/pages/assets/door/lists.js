@@ -6,7 +6,7 @@ import { downloadManifests, downloadNames } from "./downloads.js";
 /** @import { Line } from "./line.js" */
 /** @import { Change, Store } from "./store.js" */
 
-/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null}} Performance */
+/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, has_accessible_seats?: boolean}} Performance */
 /**
  * @typedef {object} Post Where this phone works, and as whom.
  * @property {{key?: string, isAccount?: boolean}} proof
@@ -71,7 +71,7 @@ export async function readOffice(line, id, clock) {
     if (!page.next || items.some(({ starts_at }) => Date.parse(starts_at) > office.now_ms + DAY_MS)) break;
     cursor = `&cursor=${page.next}`;
   }
-  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at }) => ({ id, title, hall, starts_at, ends_at })) };
+  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at, has_accessible_seats }) => ({ id, title, hall, starts_at, ends_at, has_accessible_seats })) };
 }
 
 /** @type {(store: Store) => Change[]} Everything but what the ledger or the staff have yet to hear of. */

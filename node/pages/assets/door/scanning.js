@@ -33,6 +33,7 @@ export class Scanning {
   #notices = make("div", { class: "stack-s", role: "status", "data-testid": "notices" });
   #dates = make("ul", { "data-testid": "dates" });
   #counts = make("dl", { class: "door-counts", "data-testid": "counts" });
+  #listAccessible = make("button", { type: "button", class: "link-button" }, t("door-accessible"));
   #menu = make("button", { class: "button quiet door-menu", "aria-label": t("door-settings"), onclick: () => this.#openSettings() }, icon("settings"));
   #undo = button(t("door-undo"), () => this.#undoLastScan());
   /** The result of the last undo, shown until the next scan. */
@@ -53,13 +54,14 @@ export class Scanning {
   async show(main) {
     const onCode = oncePerShowing((code, ...alternatives) => this.#scan(code, this.#isExit, alternatives));
     const search = new Search(this.#gate.lists, onCode, (found, isExit) => this.#scan(found, isExit));
+    this.#listAccessible.onclick = () => search.listAccessible();
     const expectsBarcodes = () => hasOldBarcodes(this.#gate.lists);
     // Right after the setup, the camera still faces the setup code.
     const camera = new Camera((code) => SETUP_CODE.test(code) || onCode(code), expectsBarcodes);
     this.#screen.append(
       make("div", { class: "door-bar" }, this.#heading, this.#line, this.#menu),
       this.#notices,
-      make("div", { class: "card stack-s door-tally" }, this.#dates, this.#counts),
+      make("div", { class: "card stack-s door-tally" }, this.#dates, this.#counts, this.#listAccessible),
       search.results, camera.element, this.#undoNotice, this.#undo, this.#directions(), search.form);
     main.append(this.#screen, this.#answer.element);
     const anyCode = new RegExp(`${TICKET_CODE.source}|${SERIES_BARCODE.source}`);
@@ -160,6 +162,7 @@ export class Scanning {
     update(this.#dates, ...named);
     // A phone that is alone does not know what the other gates do.
     this.#counts.hidden = isAlone || chosen.length === 0;
+    this.#listAccessible.hidden = isAlone || !lists.post.office.may_search || !chosen.some((date) => date.has_accessible_seats);
     /** @type {(label: string, what: "admitted" | "inside" | "sold") => HTMLElement} */
     const figure = (label, what) => {
       const sum = chosen.reduce((sum, { id }) => sum + (counts.get(id)?.[what] ?? NaN), 0);

@@ -1,7 +1,8 @@
-/** One field for a name, a booking number or a code. Names are searched at the node, and are forgotten when the list is closed. */
+/** One field for a name, a booking number or a code, and the list of wheelchair spaces. Names are searched at the node, and are forgotten when the list is closed. */
 
 import { make } from "../elements.js";
 import { bookingNotes } from "../office/booking-notes.js";
+import { compareSeats } from "../office/seat-kinds.js";
 import { t } from "../texts.js";
 import { findOldTicket } from "./barcodes.js";
 import { TICKET_NUMBER, TICKET_PREFIX } from "./codes.js";
@@ -11,8 +12,10 @@ import { button, dotted, form, notice, when } from "./parts.js";
 import { barcodeReadings } from "./readings.js";
 
 /** @import { Lists } from "./lists.js" */
-/** @typedef {{id: string, name: string, place: string, kind: string, is_valid: boolean, entries: number, exits: number}} Ticket */
+/** @typedef {{id: string, name: string, place: string, kind: string, seat_kind?: string, is_valid: boolean, entries: number, exits: number}} Ticket */
 /** @typedef {{id: string, number: string, name: string, note: string, performance_id: string, tickets: Ticket[]} & import("../office/booking-notes.js").Extras} Booking */
+/** @typedef {{name: string, performance_id: string, places: import("../office/seat-kinds.js").Seat[]}} Reservation */
+/** @typedef {{title: string, read: () => Promise<HTMLElement[]>, isPrintable?: boolean}} Listing */
 /** @typedef {(found: {ticket: string, performance: string}, isExit: boolean) => Promise<void>} Pass */
 
 const FOUND_MAX = 20;
@@ -21,7 +24,8 @@ export class Search {
   #lists;
   #onCode;
   #pass;
-  #words = "";
+  /** @type {Listing | undefined} */
+  #shown;
   /** @type {HTMLElement} */
   results = make("div", { class: "stack door-found", "aria-live": "polite", "data-testid": "found" });
 
@@ -59,14 +63,45 @@ export class Search {
     else this.#onCode(text, ...alternatives);
   }
 
+  /** Lists the wheelchair spaces and companion seats that are sold or reserved for this door's performances. */
+  listAccessible() {
+    return this.#show({ title: t("door-accessible"), read: () => this.#accessibleSeats(), isPrintable: true });
+  }
+
   /** @param {string} words none closes the list */
-  async #find(words) {
-    this.#words = words;
-    if (!words) return this.results.replaceChildren();
-    const found = await this.#bookings(words).catch(() => [notice("warn", t("door-verdict-no-line-words"))]);
-    if (this.#words !== words) return;
-    const head = make("div", { class: "door-bar" }, make("h2", {}, words), button(t("door-close"), () => this.#find("")));
-    this.results.replaceChildren(head, ...found);
+  #find(words) {
+    return this.#show(words ? { title: words, read: () => this.#bookings(words) } : undefined);
+  }
+
+  /** @param {Listing} [listing] none closes the list */
+  async #show(listing) {
+    this.#shown = listing;
+    if (!listing) return this.results.replaceChildren();
+    const found = await listing.read().catch(() => [notice("warn", t("door-verdict-no-line-words"))]);
+    if (this.#shown !== listing) return;
+    const head = make("div", { class: "door-bar" }, make("h2", {}, listing.title), button(t("door-close"), () => this.#show()));
+    this.results.replaceChildren(head, ...found, ...(listing.isPrintable ? [button(t("till-print"), () => print())] : []));
+  }
+
+  async #accessibleSeats() {
+    const { line, post } = this.#lists;
+    const cards = [];
+    for (const { id } of this.#lists.chosen().filter((date) => date.has_accessible_seats)) {
+      /** @type {{items: Booking[], reservations: Reservation[]}[]} */
+      const pages = await line.pages(`/v1/offices/${post.office.id}/bookings?performance_id=${id}&accessible=true`);
+      const sold = pages.flatMap(({ items }) => items).map((booking) => {
+        const seats = booking.tickets.filter((ticket) => ticket.is_valid && ticket.seat_kind).sort(compareSeats);
+        return { seats, card: this.#card({ ...booking, tickets: seats }) };
+      });
+      const reserved = pages[0].reservations.map(({ name, places }) => {
+        const seats = places.filter((seat) => seat.seat_kind).sort(compareSeats);
+        const rows = seats.map(({ place, kind }) => make("li", {}, place, make("small", { class: "soft" }, kind)));
+        return { seats, card: this.#cardOf(dotted(name, t("till-unpaid")), id, [], rows) };
+      });
+      const parties = [...sold, ...reserved].filter(({ seats }) => seats.length > 0);
+      cards.push(...parties.sort((one, other) => compareSeats(one.seats[0], other.seats[0])).map(({ card }) => card));
+    }
+    return cards.length > 0 ? cards : [notice("", t("door-accessible-none"))];
   }
 
   /** @param {string} q */
@@ -97,13 +132,18 @@ export class Search {
 
   /** @param {Booking} booking */
   #card(booking) {
-    const date = this.#lists.post.dates.find(({ id }) => id === booking.performance_id);
+    const notes = [booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean);
+    return this.#cardOf(dotted(booking.name, booking.number), booking.performance_id, notes, booking.tickets.map((ticket) => this.#row(booking, ticket)));
+  }
+
+  /** @type {(title: string, performance: string, notes: string[], rows: HTMLElement[]) => HTMLElement} */
+  #cardOf(title, performance, notes, rows) {
+    const date = this.#lists.post.dates.find(({ id }) => id === performance);
     return make("div", { class: "card stack-s" },
-      make("h3", {}, dotted(booking.name, booking.number)),
+      make("h3", {}, title),
       date && make("small", { class: "soft" }, dotted(date.title, when(this.#lists, date.starts_at))),
-      booking.note ? notice("warn", booking.note) : null,
-      ...bookingNotes(booking, t("door-add-ons")).map((text) => notice("warn", text)),
-      make("ul", { class: "door-rows" }, ...booking.tickets.map((ticket) => this.#row(booking, ticket))));
+      ...notes.map((text) => notice("warn", text)),
+      make("ul", { class: "door-rows" }, ...rows));
   }
 
   /** @type {(booking: Booking, ticket: Ticket) => HTMLElement} */
@@ -112,7 +152,7 @@ export class Search {
     const act = button(isInside ? t("door-let-out") : t("door-let-in"), async () => {
       act.disabled = true;
       await this.#pass({ ticket: id, performance: booking.performance_id }, isInside);
-      await this.#find(this.#words);
+      await this.#show(this.#shown);
     }, isInside ? "quiet" : "");
     act.setAttribute("aria-describedby", id);
     const details = dotted(name === booking.name ? "" : name, kind, isInside ? t("door-inside") : "");

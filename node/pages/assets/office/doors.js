@@ -1,13 +1,14 @@
-/** The doors as an organizer sees them: their rules, how many came, and who came in twice. */
+/** The doors as an organizer sees them: their rules, how many came, who has a wheelchair space, and who came in twice. */
 
 import { call } from "../api.js";
 import { make } from "../elements.js";
 import { formatNumber, t, texts } from "../texts.js";
-import { datesOf, when } from "./dates.js";
-import { button, check, count, counted, dialog, entry, field, mistake, notice, row } from "./forms.js";
+import { allPages, datesOf, when } from "./dates.js";
+import { button, check, count, counted, dialog, entry, field, lines, mistake, notice, row } from "./forms.js";
+import { compareSeats, seatLabel } from "./seat-kinds.js";
 import { part, read, renderedPart } from "./section.js";
 
-/** @import { Office, Performance } from "./shapes.js" */
+/** @import { Booking, Office, Performance, Reservation } from "./shapes.js" */
 /** @typedef {{name: string, price_categories: string[]}} Gate */
 /** @typedef {{opens_minutes_before: ?number, closes_minutes_after: number, closes_after_end: boolean, entries: number, is_per_day: boolean, has_reentry: boolean, gates: Gate[]}} Rules */
 
@@ -38,9 +39,24 @@ export function doorCount(office, date) {
       return [when(office, at), gate, what, undoneBy && t("office-undone-by", { name: undoneBy })].filter(Boolean).join(", ");
     };
     const { items } = await read(`/v1/performances/${date.id}/door/objections`);
-    const listed = items.map(({ ticket, passages }) => entry([ticket?.booking_number, ticket?.name, ticket?.place].filter(Boolean).join(" · "), passages.map(passage)));
+    const listed = items.map(({ ticket, passages }) => entry([ticket?.booking_number, ticket?.name, ticket && seatLabel(ticket)].filter(Boolean).join(" · "), passages.map(passage)));
     return [figures, notice("warn", t("office-objections-words")), make("ul", { class: "lines", "data-testid": "duplicates" }, ...listed)];
   }, true);
+}
+
+/** The wheelchair spaces and companion seats that are sold or reserved. @param {Office} office @param {Performance} date */
+export function accessibleSeats(office, date) {
+  return part(async () => {
+    const pages = await allPages(read, `/v1/offices/${office.id}/bookings`, { performance_id: date.id, accessible: "true" });
+    const sold = pages.flatMap((page) => page.items).flatMap((/** @type {Booking} */ { number, note, tickets }) => {
+      return tickets.filter((ticket) => ticket.is_valid).map((ticket) => ({ ...ticket, details: [ticket.name, number, ticket.kind, note] }));
+    });
+    const reserved = pages[0].reservations.flatMap((/** @type {Reservation} */ { name, places }) => {
+      return places.map((seat) => ({ ...seat, details: [name, t("till-unpaid"), seat.kind] }));
+    });
+    const seats = [...sold, ...reserved].filter((seat) => seat.seat_kind).sort(compareSeats);
+    return [lines(seats.map(({ place, details }) => entry(place, details)), t("door-accessible-none"))];
+  });
 }
 
 /** @param {Rules} rules @param {string[]} sold keys of price categories @param {(rules: object) => Promise<unknown>} save */

@@ -5,7 +5,7 @@ import { learn, t } from "../texts.js";
 import { allotments } from "./allotments.js";
 import { branches } from "./branches.js";
 import { nextDate } from "./next-date.js";
-import { doorCount, doorRules } from "./doors.js";
+import { accessibleSeats, doorCount, doorRules } from "./doors.js";
 import { venueMembers } from "./members.js";
 import { boxOfficeNode } from "./node.js";
 import { performanceList } from "./section.js";
@@ -14,8 +14,8 @@ import { performanceList } from "./section.js";
 
 const { dataset } = /** @type {HTMLElement} */ (document.querySelector("[data-office]"));
 const office = /** @type {Office} */ ({ id: dataset.office, venue: { id: dataset.venue, time_zone: dataset.timeZone }, now_ms: Number(dataset.nowMs) });
-const dates = [...(performanceList?.options ?? [])].map(({ value, dataset: { start, end, cancelled } }) => {
-  return /** @type {Performance} */ ({ id: value, starts_at: start, ends_at: end, is_cancelled: cancelled !== undefined });
+const dates = [...(performanceList?.options ?? [])].map(({ value, dataset: { start, end, cancelled, accessible } }) => {
+  return /** @type {Performance} */ ({ id: value, starts_at: start, ends_at: end, is_cancelled: cancelled !== undefined, has_accessible_seats: accessible !== undefined });
 });
 
 await learn("office-");
@@ -31,13 +31,14 @@ if (performanceList) {
   showPerformance();
 }
 
-/** Loads the attendance, allotments and door rules of the selected performance. */
+/** Loads the attendance, wheelchair spaces, allotments and door rules of the selected performance. */
 function showPerformance() {
   if (!performanceList) return;
   const date = dates[performanceList.selectedIndex];
   const heading = (/** @type {string} */ words) => make("h3", { class: "office-part" }, words);
   document.getElementById("performance-details").replaceChildren(
     doorCount(office, date),
+    ...(date.has_accessible_seats ? [heading(t("door-accessible")), accessibleSeats(office, date)] : []),
     heading(t("office-allotments")), allotments(office, date),
     heading(t("office-date-rules")), doorRules(office, date.id),
   );

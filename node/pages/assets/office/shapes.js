@@ -25,6 +25,7 @@
  * @property {{key: string, name: string, amount: number, max_per_order: number, remaining?: number}[]} add_ons
  * @property {?string} donation the cause
  * @property {boolean} [accepts_payment_link]
+ * @property {boolean} [has_accessible_seats]
  */
 
 /**
@@ -118,7 +119,7 @@
  * @property {Ticket[]} tickets
  */
 
-/** @typedef {{place_id: string, place: string, kind: string, price: number}} Priced */
+/** @typedef {{place_id: string, place: string, kind: string, seat_kind?: string, price: number}} Priced */
 /** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_exchanged?: boolean, is_printable: boolean, entries: number}} Ticket */
 /** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
 /** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[], contact?: Contact, package_name?: string, linked?: {id: string, performance_id: string, places: Priced[]}[], link?: PaymentLink}} Reservation */

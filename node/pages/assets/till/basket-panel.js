@@ -2,6 +2,7 @@
 
 import { make } from "../elements.js";
 import { aside, button, entry, explain, notice, row, select } from "../office/forms.js";
+import { seatLabel } from "../office/seat-kinds.js";
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { dueLabel, pay, payLabel, separateWords, voidSale } from "./payment.js";
@@ -173,7 +174,7 @@ export class BasketPanel {
     for (const shown of this.#returned) shown.remove();
     this.#returned = [
       ...(back && basket.sells && !isExchange ? [make("li", {}, notice("warn", separateWords(basket)))] : []),
-      ...(back?.tickets ?? []).map(({ place, price }) => this.#fixed(place, [t("till-taken-back"), isOnline && isAutomatic && t("till-back-online", { amount: this.#money(price) })], isOnline ? 0 : 0 - price)),
+      ...(back?.tickets ?? []).map((ticket) => this.#fixed(seatLabel(ticket), [t("till-taken-back"), isOnline && isAutomatic && t("till-back-online", { amount: this.#money(ticket.price) })], isOnline ? 0 : 0 - ticket.price)),
       ...(elsewhere > 0 ? [this.#fixed(t("till-not-paid-out"), [isAutomatic && t("till-back-online", { amount: this.#money(elsewhere) })], elsewhere)] : []),
       ...(back?.booking.owed && !isExchange ? [this.#fixed(t("till-owed"), [back.booking.number], -back.booking.owed)] : []),
     ];

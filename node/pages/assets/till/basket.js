@@ -1,6 +1,7 @@
 /** What the customer at the counter is about to get and to give back. Nothing of it is held: the node decides when it is rung up. */
 
 import { mistake } from "../office/forms.js";
+import { seatLabel } from "../office/seat-kinds.js";
 import { t } from "../texts.js";
 
 /** @import { Booking, Package, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
@@ -108,7 +109,7 @@ export class Basket {
     const offer = this.reservation ? null : this.package;
     return [...this.items, {
       title: offer?.name ?? performance,
-      details: [offer?.min_events ? performance : "", ...places.map(({ place }) => place)],
+      details: [offer?.min_events ? performance : "", ...places.map(seatLabel)],
       price: sum(places.map(({ price }) => price)),
       package: offer,
       reservation: this.reservation,
@@ -176,7 +177,7 @@ export class Basket {
     if (!isPlain) {
       this.items.push({
         title: reservation.package_name ?? reservation.name,
-        details: parts.flatMap(({ places }, nth) => [performances[nth], ...places.map(({ place }) => place)]),
+        details: parts.flatMap(({ places }, nth) => [performances[nth], ...places.map(seatLabel)]),
         price: sum(parts.flatMap(({ places }) => places.map(({ price }) => price))),
         package: null,
         reservation,

@@ -4,6 +4,7 @@ import { make } from "../elements.js";
 import { bookingNotes } from "../office/booking-notes.js";
 import { allPages, dateWords, when } from "../office/dates.js";
 import { aside, button, check, closeDialogs, dialog, entry, field, mistake, notice, permissionNeeded } from "../office/forms.js";
+import { compareSeats, seatLabel } from "../office/seat-kinds.js";
 import { language, t, texts } from "../texts.js";
 import { money, tickets } from "../words.js";
 import { contactWords } from "./customer.js";
@@ -28,22 +29,27 @@ export async function readMatches({ till: { connection, office } }, query) {
   return page;
 }
 
-/** Prints who may come, by name, with a box to tick. @param {import("./till.js").Till} till @param {Performance} date */
+/** Prints who may come, by name, with a box to tick. Wheelchair spaces and companion seats are also listed first, by seat. @param {import("./till.js").Till} till @param {Performance} date */
 export async function printDoorList({ connection, office }, date) {
   const pages = await allPages(connection.read, `/v1/offices/${office.id}/bookings`, { performance_id: date.id });
   const sold = pages.flatMap((page) => page.items).flatMap((/** @type {Booking} */ booking) => booking.tickets.filter((ticket) => ticket.is_valid).map(
-    (ticket) => [ticket.entries > 0 ? "☑" : "☐", ticket.name, `${ticket.place} (${ticket.kind})`, booking.number, [booking.is_disputed && t("till-disputed"), booking.is_blocked && t("till-blocked"), booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean).join(": ")]));
-  const reserved = pages[0].reservations.flatMap(({ name, places }) => places.map(({ place }) => ["", name, place, "", t("till-unpaid")]));
+    (ticket) => ({ ...ticket, cells: [ticket.entries > 0 ? "☑" : "☐", ticket.name, `${ticket.place} (${ticket.kind})`, booking.number, [booking.is_disputed && t("till-disputed"), booking.is_blocked && t("till-blocked"), booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean).join(": ")] })));
+  const reserved = pages[0].reservations.flatMap(({ name, places }) => places.map((seat) => ({ ...seat, cells: ["", name, seatLabel(seat), "", t("till-unpaid")] })));
   const { compare } = new Intl.Collator(language, { numeric: true });
-  const rows = [...sold, ...reserved].sort((one, other) => Number(!one[1]) - Number(!other[1]) || compare(one[1], other[1]) || compare(one[2], other[2]));
+  const rows = [...sold, ...reserved].sort(({ cells: one }, { cells: other }) => Number(!one[1]) - Number(!other[1]) || compare(one[1], other[1]) || compare(one[2], other[2]));
+  const accessible = rows.filter((seat) => seat.seat_kind).sort(compareSeats);
   const line = (cell, words) => make("tr", {}, ...words.map((text) => make(cell, {}, text)));
-  const body = make("tbody");
-  for (const words of rows) body.append(line("td", words));
+  const table = (/** @type {{cells: string[]}[]} */ listed) => {
+    const body = make("tbody");
+    for (const { cells } of listed) body.append(line("td", cells));
+    return make("table", {}, make("thead", {}, line("th", ["", t("office-name"), t("till-place"), t("till-booking"), t("till-note")])), body);
+  };
   document.querySelector(".door-list")?.remove();
   document.body.append(make("div", { class: "door-list" },
     make("h2", {}, dateWords(office, date)),
     make("p", {}, `${tickets(sold.length)} · ${t("till-as-of", { when: when(office, new Date().toISOString()) })}`),
-    make("table", {}, make("thead", {}, line("th", ["", t("office-name"), t("till-place"), t("till-booking"), t("till-note")])), body)));
+    ...(accessible.length > 0 ? [make("h3", {}, t("door-accessible")), table(accessible), make("h3", {}, t("till-all-tickets"))] : []),
+    table(rows)));
   closeDialogs();
   window.print();
 }
@@ -52,7 +58,7 @@ export async function printDoorList({ connection, office }, date) {
 export function bookingEntry(counter, booking) {
   const valid = booking.tickets.filter((ticket) => ticket.is_valid);
   const owed = booking.owed + (booking.owed_at_till ?? 0);
-  const content = booking.card_product ? `${valid.length} × ${booking.card_product}` : `${tickets(valid.length)} · ${valid[0]?.place}`;
+  const content = booking.card_product ? `${valid.length} × ${booking.card_product}` : `${tickets(valid.length)} · ${valid[0] && seatLabel(valid.find((ticket) => ticket.seat_kind) ?? valid[0])}`;
   const purchase = booking.purchase_details;
   const items = severalItems(booking);
   const current = valid.length === 0 && items.find((item) => !item.has_ended);

@@ -3,6 +3,7 @@
 import { Refused } from "../api.js";
 import { make } from "../elements.js";
 import { aside, attempt, button, dialog, field, mistake, notice, readFirst, row } from "../office/forms.js";
+import { seatLabel } from "../office/seat-kinds.js";
 import { t, texts } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { readAmount, roundSums } from "./amounts.js";
@@ -204,7 +205,7 @@ export function voidSale(counter, receipt) {
   dialog(t("till-void-title", { number }), [
     cardDue ? notice("warn", t("till-void-unpaid")) : null,
     cardDue && tender !== "split" && (isPending || !returned) ? null : due.element,
-    aside(tenderLabel(receipt), ...new Set(parts.flatMap(({ places }) => places.map(({ place }) => place)))),
+    aside(tenderLabel(receipt), ...new Set(parts.flatMap(({ places }) => places.map(seatLabel)))),
     returned && make("p", {}, isPending ? t("till-void-pending-exchange") : t("till-void-exchange")),
     placeholder,
     reasonField(t("till-void-reason")),

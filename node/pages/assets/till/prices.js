@@ -4,6 +4,7 @@ import { Refused } from "../api.js";
 import { make } from "../elements.js";
 import { dateWords } from "../office/dates.js";
 import { aside, count, dialog, entry, explain, field } from "../office/forms.js";
+import { seatLabel } from "../office/seat-kinds.js";
 import { language, t } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { amountField, amountOf } from "./drawer.js";
@@ -66,12 +67,12 @@ export function receiptLines({ dates, till }, receipt) {
   };
   const items = parts.flatMap((traded) => (traded?.items ?? []).flatMap((item, nth) => [
     nth === 0 ? heading(traded.performance_id) : null,
-    priced((item.kind === "ticket" && traded.places[item.ticket]?.place) || itemName(item), item.list_price),
+    priced(item.kind === "ticket" && traded.places[item.ticket] ? seatLabel(traded.places[item.ticket]) : itemName(item), item.list_price),
     item.discount > 0 ? priced((item.kind === "ticket" && item.name) || t("till-discount"), -item.discount) : null,
   ]));
   return [
-    ...(sold && returned ? returned.places.map(({ place, price }) => priced(`${t("till-taken-back")}: ${place}`, 0 - price)) : []),
-    ...(items.length > 0 ? items : (sold?.places ?? []).map(({ place }) => aside(place))),
+    ...(sold && returned ? returned.places.map((seat) => priced(`${t("till-taken-back")}: ${seatLabel(seat)}`, 0 - seat.price)) : []),
+    ...(items.length > 0 ? items : (sold?.places ?? []).map((seat) => aside(seatLabel(seat)))),
     ...taxLines(parts.length === 1 ? (parts[0]?.tax ?? []) : [], currency),
     giftCards ? priced(t("till-sum-gift-cards"), -giftCards) : null,
     ...(receipt.balances ?? []).map((state) => aside(t("till-gift-ending", { suffix: state.suffix }), balanceLabel(state))),

@@ -3,6 +3,7 @@
 import { make } from "../elements.js";
 import { when } from "../office/dates.js";
 import { attempt, button, dialog, entry } from "../office/forms.js";
+import { seatLabel } from "../office/seat-kinds.js";
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 import { showClosing } from "./drawer.js";
@@ -66,7 +67,7 @@ function receiptEntry(counter, receipt, isReturned) {
   const { sold } = receipt;
   const traded = sold ?? receipt.returned;
   const stands = sold && !isReturned && receipt.session === till.state.session?.number;
-  const details = [when(till.office, receipt.at), tenderLabel(receipt), purchaseNumber(receipt), traded?.places[0]?.place, usedWords(receipt), receipt.note];
+  const details = [when(till.office, receipt.at), tenderLabel(receipt), purchaseNumber(receipt), traded?.places[0] && seatLabel(traded.places[0]), usedWords(receipt), receipt.note];
   const copy = receipt.card_due ? null : button(t("till-copy"), () => till.print(receipt.number));
   return entry(`${receiptTitle(receipt)} · ${money((receipt.basket ?? receipt).amount, receipt.currency)}`, details,
     stands && till.may("void") ? button(t("till-void"), () => voidSale(counter, receipt)) : null,

@@ -2,6 +2,7 @@
 
 import { dateWords, when } from "../office/dates.js";
 import { aside, button, count, counted, dialog, entry, mistake, notice, readFirst } from "../office/forms.js";
+import { seatLabel } from "../office/seat-kinds.js";
 import { t, texts } from "../texts.js";
 import { tickets } from "../words.js";
 import { toBasket } from "./bookings.js";
@@ -51,6 +52,6 @@ export function reservationEntry(counter, reservation, changed) {
   const link = button(t("till-link-send"), () => askForLink(counter, reservation));
   link.hidden = !counter.acceptsLink(parts.map((part) => part.performance_id));
   const actions = [button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation, labels))), link];
-  return entry(reservation.name, [reservation.package_name, ...content, reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, reservation.contact?.note, call],
+  return entry(reservation.name, [reservation.package_name, ...content, ...reservation.places.filter((seat) => seat.seat_kind).map(seatLabel), reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, reservation.contact?.note, call],
     ...(isCancelled ? [] : actions), button(t("till-release"), release));
 }

@@ -2,13 +2,14 @@
 
 import { make } from "../elements.js";
 import { button, dialog, readFirst } from "../office/forms.js";
-import { t } from "../texts.js";
+import { seatLabel } from "../office/seat-kinds.js";
+import { t, texts } from "../texts.js";
 import { money } from "../words.js";
 
 /** @import { Performance, Place } from "../office/shapes.js" */
 /** @import { Listeners } from "../office/hall-map.js" */
 /** @import { Till } from "./till.js" */
-/** @typedef {{id: string, section: string, row: string, table: ?string, number: string, price_category: string, is_beside: boolean, restricted_view: boolean, remoteness: ?number}} Seat */
+/** @typedef {{id: string, section: string, row: string, table: ?string, number: string, price_category: string, is_beside: boolean, restricted_view: boolean, seat_kind?: string, remoteness: ?number}} Seat */
 /** @typedef {{allotment_id: string, seats: Seat[]}} Allotment */
 
 /** How soon a sale of the branch's other tills is seen. */
@@ -62,7 +63,7 @@ export class Stock {
     for (const allotment of this.#allotments) {
       let run = [];
       for (const seat of allotment.seats) {
-        const fits = (!wish || seat.price_category === wish) && this.#price(seat.price_category);
+        const fits = !seat.seat_kind && (!wish || seat.price_category === wish) && this.#price(seat.price_category);
         run = !fits ? [] : seat.is_beside ? [...run, seat].slice(-quantity) : [seat];
         if (run.length < quantity) continue;
         const cost = (run.some((seat) => seat.restricted_view) ? RESTRICTED_COST : 0) + (run[0].remoteness ?? 0) + (seat.remoteness ?? 0);
@@ -139,6 +140,7 @@ export class Stock {
 }
 
 /** @param {Allotment} allotment @param {Seat} seat @returns {Place} */
-function placeOf(allotment, { id, section, row, table, number, price_category: category }) {
-  return { id, words: t(table ? "table-seat-place" : "seat-place", { section, row: table ?? row, seat: number }), category, pool: allotment.allotment_id };
+function placeOf(allotment, { id, section, row, table, number, price_category: category, seat_kind: seatKind }) {
+  const place = t(table ? "table-seat-place" : "seat-place", { section, row: table ?? row, seat: number });
+  return { id, words: seatLabel({ place, kind: seatKind && texts.word("seat-is", seatKind), seat_kind: seatKind }), category, pool: allotment.allotment_id };
 }

@@ -190,6 +190,7 @@ till-call-cancelled = Bitte anrufen: Termin abgesagt
 till-call-rescheduled = Bitte anrufen: neuer Termin
 till-call-relocated = Bitte anrufen: neue Anschrift oder Zeitzone
 till-door-list = Einlassliste drucken
+till-all-tickets = Alle Tickets
 till-as-of = Stand: { $when }
 till-place = Platz
 till-booking = Buchung

@@ -192,6 +192,7 @@ till-call-cancelled = Please call: performance canceled
 till-call-rescheduled = Please call: new start time
 till-call-relocated = Please call: new address or time zone
 till-door-list = Print door list
+till-all-tickets = All tickets
 till-as-of = as of { $when }
 till-place = Seat
 till-booking = Booking

@@ -190,6 +190,7 @@ till-call-cancelled = Llamar: función cancelada
 till-call-rescheduled = Llamar: nueva fecha
 till-call-relocated = Llamar: nueva dirección o zona horaria
 till-door-list = Imprimir lista de acceso
+till-all-tickets = Todas las entradas
 till-as-of = a fecha de { $when }
 till-place = Localidad
 till-booking = Reserva
