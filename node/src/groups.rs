@@ -348,8 +348,8 @@ impl GroupManager {
         workers
             .spawn_for_leader(marquee_services::catalog::publishing::run_publishing_worker(replica.clone()));
         provider_workers::start(&workers, app, &self.providers.subscribe(), bells);
+        workers.spawn(feeds::run_availability_backfill(replica.clone(), Arc::clone(&bells.sold)));
         if net.is_some() {
-            workers.spawn(feeds::run_availability_backfill(replica.clone(), Arc::clone(&bells.sold)));
             workers.spawn_for_leader(marquee_cluster::shard_moves::run_shard_move_worker(replica.clone()));
         }
         self.workers.lock().insert(replica.id(), (workers.tasks, workers.stopping));

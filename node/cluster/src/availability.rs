@@ -146,7 +146,13 @@ impl PublicAvailability {
     /// not one that [needs a code](Self::needs_code) or whose counts are unknown.
     #[must_use]
     pub const fn is_sold_out(&self) -> bool {
-        matches!(self.left, Some(0)) && !self.needs_code
+        self.has_none_left() && !self.needs_code
+    }
+
+    /// Returns whether the performance is [sold out](Self::is_sold_out) or [needs a code](Self::needs_code).
+    #[must_use]
+    pub const fn has_none_left(&self) -> bool {
+        matches!(self.left, Some(0))
     }
 
     /// Returns whether some tickets are left, but at most a tenth of the [capacity](Self::capacity).
@@ -158,7 +164,7 @@ impl PublicAvailability {
     /// Returns whether the public can buy anything, if only a wheelchair space. Unknown counts as yes.
     #[must_use]
     pub const fn has_tickets(&self) -> bool {
-        !matches!(self.left, Some(0)) || self.wheelchair_spaces > 0
+        !self.has_none_left() || self.wheelchair_spaces > 0
     }
 
     /// Returns whether seats are free, but the performance has no price that is offered without a promo code.

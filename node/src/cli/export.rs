@@ -10,9 +10,10 @@ use std::sync::Arc;
 use clap::{Args, Subcommand, ValueEnum};
 use marquee_config::Settings;
 use marquee_formats::drawing::to_drawing;
-use marquee_formats::jsonld::{DetailLevel, build_graph};
+use marquee_formats::jsonld::{DetailLevel, build_graph_with_availability};
 use marquee_formats::pretix::{self, LostFeatures};
 use marquee_formats::{calendar, csv_table};
+use marquee_http::api::availability::tickets_left;
 use marquee_ledger::HallId;
 use marquee_state::catalog::EntityKind;
 use marquee_state::catalog::entity::{Event, Performance};
@@ -196,12 +197,9 @@ fn write_performances(
     };
     out.write_all(header.as_bytes())?;
     let (now_ms, mut separator) = (app.replica.now_ms(), "");
+    let left =
+        |performance: &Performance| tickets_left(&app.replica.public_availability(performance, now_ms));
     for batch in performances.chunks(BATCH_SIZE) {
-        let ids = batch.iter().map(|(_event, performance)| performance.id);
-        let sold_out = app
-            .selling
-            .sold_out_performances(ids)
-            .map_err(|failure| io::Error::other(failure.to_string()))?;
         let catalog = app.replica.catalog_cache().read();
         let text = match format {
             PerformancesFormat::Csv => {
@@ -218,7 +216,8 @@ fn write_performances(
             }
             PerformancesFormat::Jsonld => {
                 let batch = batch.iter().map(|(event, performance)| (&**event, performance));
-                let document = build_graph(&catalog, batch, &sold_out, now_ms, front, DetailLevel::Fully);
+                let document =
+                    build_graph_with_availability(&catalog, batch, &left, now_ms, front, DetailLevel::Fully);
                 let mut text = String::new();
                 for item in document["@graph"].as_array().into_iter().flatten() {
                     text.push_str(&format!("{separator}\n{item:#}").replace('\n', "\n    "));

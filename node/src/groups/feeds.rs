@@ -80,7 +80,8 @@ fn is_office_group(replica: &Replica) -> bool {
 }
 
 /// Once per Raft term, has the availability published that the feed lacks. The feed keeps it only in memory, and a
-/// failed leader may not have published its last changes. Nodes without a replica have no other source.
+/// failed leader may not have published its last changes. Lists, searches and nodes without a replica have no other
+/// source.
 pub(super) async fn run_availability_backfill(replica: Replica, dirty: Arc<AvailabilityChanges>) {
     let worker = replica.register_worker("availability-backfill");
     worker.run(|| backfill_each_term(&worker, &replica, &dirty)).await;
@@ -105,7 +106,9 @@ async fn backfill_each_term(worker: &Worker, replica: &Replica, dirty: &Availabi
 }
 
 async fn backfill(replica: &Replica, dirty: &AvailabilityChanges) -> Result<(), Failure> {
-    let performances = unfinished_performances(replica);
+    let mut performances = unfinished_performances(replica);
+    // Counting needs the hall's layout, and only a few are cached.
+    performances.sort_by_key(|id| id.partition());
     for batch in performances.chunks(BACKFILL_BATCH_SIZE) {
         // This counts the seats of each performance that has not changed since the replica was opened.
         run_in_place(|| batch.iter().try_for_each(|id| mark_if_outdated(replica, dirty, *id)))?;

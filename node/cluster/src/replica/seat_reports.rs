@@ -2,6 +2,7 @@
 
 use marquee_ledger::PerformanceId;
 use marquee_ledger::read::Reader;
+use marquee_ledger::terms::Terms;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::partition::Partition;
 
@@ -49,6 +50,19 @@ impl Replica {
         let Some(sold) = ledger.performance(id)? else { return Ok(None) };
         let by_category = self.0.seat_counter.counts(ledger, id)?;
         Ok(Some((sold.seq, SeatReport::new((&sold).into(), by_category))))
+    }
+
+    /// Returns the number of free seats in the categories for which `terms` have no price at all.
+    pub(crate) fn unpriced_free_seats(
+        &self,
+        ledger: &Reader<'_>,
+        id: PerformanceId,
+        terms: &Terms,
+    ) -> Result<u32, Failure> {
+        let Some(counts) = self.0.seat_counter.counts(ledger, id)? else { return Ok(0) };
+        let is_priced = |category: u8| terms.prices.iter().any(|price| price.category == category);
+        let unpriced = (0..=u8::MAX).zip(&counts.categories).filter(|(index, _count)| !is_priced(*index));
+        Ok(unpriced.map(|(_index, count)| count.free()).sum())
     }
 }
 

@@ -12,7 +12,7 @@ use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::waiting_room::{Admissions, PASS_LIFETIME_MS, RoomPass, RoomSettings, WaitingRoom};
 use marquee_state::levels;
 
-use super::leader::{ActiveRoom, count_unscheduled, measure_pressure, read_sale};
+use super::leader::{ActiveRoom, count_unscheduled, measure_pressure, read_priced_sale};
 use crate::load::WorkClass;
 use crate::queue::{Pressure, QueueKey, RoomMode, Sale, Token, arrival_place};
 use crate::replica::{Failure, Replica, SnapshotId};
@@ -180,7 +180,8 @@ pub fn check_gate(replica: &Replica, key: &QueueKey, request: GateRequest<'_>) -
         if let Some(pass) = pass.filter(|pass| scheduled.as_ref().is_some_and(|room| admits(room, pass))) {
             return Ok(Verdict::Allow(Some(pass)));
         }
-        let Some(sale) = read_sale(&ledger, &[performance], now_ms)?.filter(|sale| sale.free_seats > 0)
+        let Some(sale) =
+            read_priced_sale(replica, &ledger, &[performance], now_ms)?.filter(|sale| sale.free_seats > 0)
         else {
             return Ok(Verdict::Allow(None));
         };

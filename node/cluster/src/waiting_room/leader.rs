@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use marquee_ledger::read::Reader;
-use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::terms::{PerformanceStatus, Terms};
 use marquee_ledger::waiting_room::{DRAW_DELAY_MS, RoomCommand, WaitingRoom};
 use marquee_ledger::{Command, PerformanceId, Request};
 use marquee_replication::GroupId;
@@ -18,7 +18,7 @@ use super::recent_rate::RecentRate;
 use super::{GatewayQueue, StatusUpdate};
 use crate::context::NodeContext;
 use crate::load::WorkClass;
-use crate::public_cache::ephemeral_term;
+use crate::public_cache::{SeatAvailability, ephemeral_term};
 use crate::queries::ReadQuery;
 use crate::queue::{
     Controller, LEADER_SAMPLE_PERIOD_MS, Pressure, RollingSample, RoomMode, RoomStatus, Sale, SaleState,
@@ -359,7 +359,7 @@ fn read_status(
     }
     let scheduled = ledger.waiting_room(performance)?;
     let performances = scheduled.as_ref().map_or_else(|| vec![performance], |room| room.performances.clone());
-    let Some(sale) = read_sale(&ledger, &performances, now_ms)? else { return Ok(None) };
+    let Some(sale) = read_priced_sale(replica, &ledger, &performances, now_ms)? else { return Ok(None) };
     let term = ephemeral_term(migration.ownership_epoch().unwrap_or(0), replica.watch_leader().borrow().term);
     let version = (term, state.index()?, now_ms);
 
@@ -385,7 +385,7 @@ fn read_status(
     Ok(Some((StatusUpdate { version, status }, room)))
 }
 
-/// Sums up the sale of `performances`. Returns `None` if none of them exists.
+/// Sums up the sale of `performances`, counting every free seat. Returns `None` if none of them exists.
 ///
 /// # Errors
 /// If storage fails.
@@ -393,6 +393,26 @@ pub fn read_sale(
     ledger: &Reader<'_>,
     performances: &[PerformanceId],
     now_ms: u64,
+) -> Result<Option<Sale>, Failure> {
+    sum_sale(ledger, performances, now_ms, &|_id, _terms| Ok(0))
+}
+
+/// Like [`read_sale`], without the seats that have no price. Wheelchair spaces and seats that need a promo code count,
+/// because their buyers need a pass too.
+pub(super) fn read_priced_sale(
+    replica: &Replica,
+    ledger: &Reader<'_>,
+    performances: &[PerformanceId],
+    now_ms: u64,
+) -> Result<Option<Sale>, Failure> {
+    sum_sale(ledger, performances, now_ms, &|id, terms| replica.unpriced_free_seats(ledger, id, terms))
+}
+
+fn sum_sale(
+    ledger: &Reader<'_>,
+    performances: &[PerformanceId],
+    now_ms: u64,
+    excluded_seats: &dyn Fn(PerformanceId, &Terms) -> Result<u32, Failure>,
 ) -> Result<Option<Sale>, Failure> {
     let mut total: Option<Sale> = None;
     for id in performances {
@@ -411,11 +431,10 @@ pub fn read_sale(
             sale.state = sale.state.min(SaleState::Over);
             continue;
         }
-        let areas = performance.areas.iter().map(|area| (area.free, area.held));
-        for (free, held) in areas.chain([(performance.seats.free, performance.seats.held)]) {
-            sale.free_seats += u64::from(free);
-            sale.held_seats += u64::from(held);
-        }
+        let free = SeatAvailability::from(&performance).free;
+        sale.free_seats += u64::from(free.saturating_sub(excluded_seats(*id, &performance.terms)?));
+        let held = performance.areas.iter().map(|area| area.held).chain([performance.seats.held]);
+        sale.held_seats += held.map(u64::from).sum::<u64>();
         sale.state =
             if sale.free_seats + sale.held_seats > 0 { SaleState::Selling } else { SaleState::SoldOut };
     }

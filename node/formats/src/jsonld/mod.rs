@@ -33,4 +33,4 @@ pub use crate::compat::jsonld::*;
 pub use html::is_html_page;
 pub(crate) use read::read_into;
 pub use read::{JsonLdParams, parse_terms, read};
-pub use write::{DetailLevel, build_graph};
+pub use write::{DetailLevel, TicketsLeft, build_graph, build_graph_with_availability};

@@ -23,6 +23,18 @@ pub enum DetailLevel {
     Fully,
 }
 
+/// The tickets of a performance that the public can still buy.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct TicketsLeft {
+    /// Whether none are left.
+    pub is_sold_out: bool,
+    /// Their lowest and highest all-in price in minor units. If `None`, the summary has the range of all public prices.
+    pub price_range: Option<(i64, i64)>,
+    /// Indices of the price categories that have none.
+    pub sold_out_categories: Vec<u8>,
+}
+
 /// Builds a JSON-LD graph with one schema.org event per performance. Performances in `full` are sold out.
 #[must_use]
 pub fn build_graph<'p>(
@@ -33,10 +45,27 @@ pub fn build_graph<'p>(
     front: &str,
     told: DetailLevel,
 ) -> Value {
+    let tickets_left = |performance: &Performance| TicketsLeft {
+        is_sold_out: full.contains(&performance.id),
+        ..TicketsLeft::default()
+    };
+    build_graph_with_availability(catalog, performances, &tickets_left, now_ms, front, told)
+}
+
+/// Like [`build_graph`], with the prices and categories of the tickets that are left.
+#[must_use]
+pub fn build_graph_with_availability<'p>(
+    catalog: &CatalogIndex,
+    performances: impl IntoIterator<Item = (&'p Event, &'p Arc<Performance>)>,
+    tickets_left: &dyn Fn(&Performance) -> TicketsLeft,
+    now_ms: u64,
+    front: &str,
+    told: DetailLevel,
+) -> Value {
     let told = performances.into_iter().filter_map(|(event, performance)| {
         let venue = catalog.venue(performance.venue)?;
-        let is_full = full.contains(&performance.id);
-        Some(PerformanceExport { catalog, event, performance, venue, is_full, now_ms, front, told }.to_json())
+        let left = tickets_left(performance);
+        Some(PerformanceExport { catalog, event, performance, venue, left, now_ms, front, told }.to_json())
     });
     json!({"@context": "https://schema.org", "@graph": told.collect::<Vec<_>>()})
 }
@@ -47,7 +76,7 @@ struct PerformanceExport<'s> {
     event: &'s Event,
     performance: &'s Performance,
     venue: &'s Venue,
-    is_full: bool,
+    left: TicketsLeft,
     now_ms: u64,
     front: &'s str,
     told: DetailLevel,
@@ -165,7 +194,8 @@ impl PerformanceExport<'_> {
         let configured = sale.prices.iter().map(|price| price.amount);
         let (low, high) = match self.told {
             DetailLevel::Briefly => {
-                self.catalog.with_open_tiers(self.performance).price_range(self.now_ms)?
+                let listed = || self.catalog.with_open_tiers(self.performance).price_range(self.now_ms);
+                self.left.price_range.or_else(listed)?
             }
             // A reimport would add tax and fees to all-in prices a second time.
             DetailLevel::Fully => (configured.clone().min()?, configured.max()?),
@@ -177,7 +207,7 @@ impl PerformanceExport<'_> {
             "highPrice": format_decimal(high, sale.currency),
             "priceCurrency": sale.currency.code(),
             "validFrom": self.format_time(schedule.on_sale_from_ms),
-            "availability": self.availability(),
+            "availability": self.availability(self.left.is_sold_out),
         });
         if self.told == DetailLevel::Fully {
             let hall = self.catalog.hall(self.performance.hall);
@@ -188,13 +218,15 @@ impl PerformanceExport<'_> {
             let each = prices.into_iter().filter_map(|price| {
                 let category = summary?.categories.get(usize::from(price.category))?;
                 let concession = sale.concessions.get(usize::from(price.concession))?;
+                let is_sold_out =
+                    self.left.is_sold_out || self.left.sold_out_categories.contains(&price.category);
                 Some(json!({
                     "@type": "Offer",
                     "name": format!("{}, {concession}", category.name),
                     "category": format!("{}/{concession}", category.key),
                     "price": format_decimal(price.amount, sale.currency),
                     "priceCurrency": sale.currency.code(),
-                    "availability": self.availability(),
+                    "availability": self.availability(is_sold_out),
                 }))
             });
             offers["offers"] = each.collect();
@@ -203,14 +235,14 @@ impl PerformanceExport<'_> {
         Some(offers)
     }
 
-    fn availability(&self) -> &'static str {
+    fn availability(&self, is_sold_out: bool) -> &'static str {
         let schedule = &self.performance.schedule;
         match self.performance.status {
             PerformanceStatus::Cancelled => "https://schema.org/Discontinued",
             PerformanceStatus::Scheduled if self.now_ms < schedule.on_sale_from_ms => {
                 "https://schema.org/PreSale"
             }
-            PerformanceStatus::Scheduled if self.is_full || self.now_ms >= schedule.sold_until_ms() => {
+            PerformanceStatus::Scheduled if is_sold_out || self.now_ms >= schedule.sold_until_ms() => {
                 "https://schema.org/SoldOut"
             }
             PerformanceStatus::Scheduled => "https://schema.org/InStock",

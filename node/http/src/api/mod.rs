@@ -1,5 +1,6 @@
 //! Parts that all API routes share: the router, the OpenAPI document and common types.
 
+pub mod availability;
 pub(crate) mod constraints;
 pub(crate) mod created;
 pub mod display_text;

@@ -63,7 +63,7 @@ impl MoneyBody {
         Self { amount, currency }
     }
 
-    /// Returns the "from" price of a performance.
+    /// Returns the `from_price` of a performance, which ignores sell-outs.
     pub(crate) fn lowest_price(performance: &Performance, now_ms: u64) -> Option<Self> {
         Some(Self::new(performance.starting_price(now_ms)?, performance.sale.currency))
     }

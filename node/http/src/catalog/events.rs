@@ -20,6 +20,7 @@ use marquee_state::organizations::{Grant, Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::api::availability::AvailabilityBody;
 use crate::api::references::{HallReference, MoneyBody, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::event_request::EventRequest;
@@ -105,8 +106,10 @@ pub(crate) struct NextPerformance {
     venue: VenueReference,
     /// The hall.
     hall: HallReference,
-    /// The lowest price of the default ticket type, including tax and per-ticket fees.
+    /// The lowest price of the default ticket type, including tax and per-ticket fees, even if its seats are sold out.
     from_price: Option<MoneyBody>,
+    /// The tickets that the public can buy.
+    availability: AvailabilityBody,
 }
 
 /// Filters for the event list.
@@ -159,7 +162,7 @@ enum EventListCursor {
 }
 
 impl EventBody {
-    fn new(index: &CatalogIndex, event: &Event, next: Option<&Performance>, now_ms: u64) -> Self {
+    fn new(app: &App, index: &CatalogIndex, event: &Event, next: Option<&Performance>, now_ms: u64) -> Self {
         Self {
             id: event.id.to_string(),
             told: EventForm::from_event(event),
@@ -167,7 +170,7 @@ impl EventBody {
             version: event.stamp.version,
             is_promoted: event.showcase.is_promoted,
             draft: DraftBody::from_event(event),
-            next_performance: next.and_then(|next| NextPerformance::new(index, next, now_ms)),
+            next_performance: next.and_then(|next| NextPerformance::new(app, index, next, now_ms)),
             rating: Some(RatingBody::for_event(index, event.id)).filter(|rating| rating.count > 0),
             pictures: ImageBody::from_images(&event.showcase.pictures),
         }
@@ -195,12 +198,12 @@ impl EventBody {
         let event = index.event_or_draft(id).filter(|event| kind.is_none_or(|kind| event.facts.kind == kind));
         let event = event.ok_or_else(|| Problem::new(kinds::UNKNOWN_EVENT))?;
         let now_ms = app.now_ms();
-        Ok(Self::new(&index, event, index.next_performance(id, now_ms).map(|next| &**next), now_ms))
+        Ok(Self::new(app, &index, event, index.next_performance(id, now_ms).map(|next| &**next), now_ms))
     }
 }
 
 impl NextPerformance {
-    fn new(index: &CatalogIndex, next: &Performance, now_ms: u64) -> Option<Self> {
+    fn new(app: &App, index: &CatalogIndex, next: &Performance, now_ms: u64) -> Option<Self> {
         let (venue, hall) = (index.venue(next.venue)?, index.hall(next.hall)?);
         let starts_at_ms = next.schedule.starts_at_ms;
         Some(Self {
@@ -211,6 +214,10 @@ impl NextPerformance {
             venue: VenueReference::new(venue),
             hall: HallReference::new(hall),
             from_price: MoneyBody::lowest_price(&index.with_open_tiers(next), now_ms),
+            availability: AvailabilityBody::new(
+                &app.replica.public_availability(next, now_ms),
+                next.sale.currency,
+            ),
         })
     }
 }
@@ -246,7 +253,7 @@ pub(crate) fn list_events(
     let items = found
         .items
         .iter()
-        .map(|listed| EventBody::new(&index, &listed.event, listed.next.as_deref(), now_ms));
+        .map(|listed| EventBody::new(app, &index, &listed.event, listed.next.as_deref(), now_ms));
     Ok(PagedList::new(items.collect(), found.next.map(EventListCursor::from)))
 }
 
@@ -420,7 +427,7 @@ async fn list_event_performances(
     let own = DraftAccess(own.0 || wants_planned);
     let found =
         app.replica.catalog_cache().read().performance_page(id, (from, to), after, page.limit, with_planned);
-    let items = PerformanceBody::from_performances(&app, &found.items)?;
+    let items = PerformanceBody::from_performances(&app, &found.items);
     unversioned_response(&has, &PagedList::new(items, found.next)).map(|answer| own.prevent_caching(answer))
 }
 

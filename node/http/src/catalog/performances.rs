@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use marquee_cluster::public_cache::SeatAvailability;
 use marquee_formats::drawing::form::CategoryForm;
 use marquee_formats::forms::limited_rules::{LimitedAddOnForm, LimitedTierForm};
 use marquee_formats::forms::rules::{
@@ -29,6 +28,7 @@ use marquee_state::organizations::{Permission, Resource};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::api::availability::AvailabilityBody;
 use crate::api::references::{HallReference, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::organizer_access::{
@@ -131,7 +131,7 @@ pub(crate) struct PerformanceBody {
     /// Version number, incremented by every change but not by sales.
     version: u64,
     /// Capacity and available tickets.
-    availability: Availability,
+    availability: AvailabilityBody,
     /// After a write: accepted rules that can never apply, and implausible values. Omitted if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     warnings: Option<Vec<WarningBody>>,
@@ -155,15 +155,6 @@ pub(crate) struct EventReference {
     title: String,
     /// Kind of event, such as `concert`.
     kind: &'static str,
-}
-
-/// Capacity and available tickets.
-#[derive(Debug, Clone, Copy, Default, Serialize, ToSchema)]
-pub(crate) struct Availability {
-    /// Numbered seats plus general-admission capacity.
-    capacity: u64,
-    /// Number of tickets currently available.
-    free: u64,
 }
 
 /// Details for creating or updating a performance.
@@ -280,26 +271,22 @@ pub(crate) struct CancellationForm {
 }
 
 impl PerformanceBody {
-    /// Renders performances with their availability, all read from one snapshot.
-    pub(crate) fn from_performances(
-        app: &App,
-        performances: &[Arc<Performance>],
-    ) -> Result<Vec<Self>, Problem> {
+    /// Renders performances with their availability.
+    pub(crate) fn from_performances(app: &App, performances: &[Arc<Performance>]) -> Vec<Self> {
         Self::render(app, performances, false)
     }
 
-    fn render(app: &App, performances: &[Arc<Performance>], with_hidden: bool) -> Result<Vec<Self>, Problem> {
+    fn render(app: &App, performances: &[Arc<Performance>], with_hidden: bool) -> Vec<Self> {
         let now_ms = app.now_ms();
-        let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
-        let free = Availability::load_many(app, &ids)?;
         let index = app.replica.catalog_cache().read();
-        let listed = performances.iter().zip(free);
-        let bodies = listed.filter_map(|(performance, free)| {
-            let mut body = Self::new(&index, performance, free, now_ms, with_hidden)?;
+        let bodies = performances.iter().filter_map(|performance| {
+            let availability = app.replica.public_availability(performance, now_ms);
+            let availability = AvailabilityBody::new(&availability, performance.sale.currency);
+            let mut body = Self::new(&index, performance, availability, now_ms, with_hidden)?;
             body.online_payment_blocked |= app.selling.options_without_gateway(performance.id).is_some();
             Some(body)
         });
-        Ok(bodies.collect())
+        bodies.collect()
     }
 
     /// Loads a performance for its organizer, with the hidden ticket types.
@@ -315,7 +302,7 @@ impl PerformanceBody {
     }
 
     fn render_one(app: &App, performance: Arc<Performance>, with_hidden: bool) -> Result<Self, Problem> {
-        let mut bodies = Self::render(app, &[performance], with_hidden)?;
+        let mut bodies = Self::render(app, &[performance], with_hidden);
         bodies.pop().ok_or_else(|| Problem::new(kinds::UNKNOWN_PERFORMANCE))
     }
 
@@ -324,7 +311,7 @@ impl PerformanceBody {
     fn new(
         index: &CatalogIndex,
         performance: &Performance,
-        availability: Availability,
+        availability: AvailabilityBody,
         now_ms: u64,
         with_hidden: bool,
     ) -> Option<Self> {
@@ -401,20 +388,6 @@ impl PerformanceBody {
             availability,
             warnings: None,
         })
-    }
-}
-
-impl Availability {
-    /// Returns the availability of several performances. It is zero for a performance whose seat count has
-    /// not reached this node yet.
-    fn load_many(app: &App, ids: &[PerformanceId]) -> Result<Vec<Self>, Problem> {
-        let told = |free: Option<SeatAvailability>| {
-            free.map_or_else(Self::default, |free| Self {
-                capacity: u64::from(free.capacity),
-                free: u64::from(free.free),
-            })
-        };
-        Ok(app.selling.availability(ids)?.into_iter().map(told).collect())
     }
 }
 

@@ -5,6 +5,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
 use data_encoding::HEXLOWER;
 use marquee_cluster::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState};
+use marquee_cluster::replica::Replica;
 use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::selling::use_cases;
@@ -12,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub use super::compat::{admit_hold, enter_queue, room_status};
+use crate::api::availability::RoomTickets;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, RawBody, parse_json};
 use crate::problem::Problem;
@@ -90,16 +92,19 @@ pub(super) struct WaitingRoomBody {
     waiting: u64,
     /// The rate at which visitors are currently admitted, at most.
     current_admissions_per_minute: u32,
-    /// Seats and standing places that are available.
+    /// Free seats and standing places that have a price. The room admits visitors while there are any.
     available_seats: u64,
     /// Seats and standing places that are held and may become available again.
     held_seats: u64,
+    /// The tickets that the public can buy, their prices, and what has sold out.
+    tickets: RoomTickets,
     /// Whether this node has lost contact with the venue's leader. Places are kept, and nobody is admitted here.
     frozen: bool,
 }
 
 impl WaitingRoomBody {
-    pub(super) fn new(status: &RoomStatus, frozen: bool, now_ms: u64) -> Self {
+    pub(super) fn new(replica: &Replica, id: PerformanceId, status: &RoomStatus, frozen: bool) -> Self {
+        let now_ms = replica.clock_ms();
         let sale = status.sale;
         Self {
             mode: match status.mode {
@@ -121,6 +126,7 @@ impl WaitingRoomBody {
             current_admissions_per_minute: status.per_minute,
             available_seats: sale.free_seats,
             held_seats: sale.held_seats,
+            tickets: RoomTickets::new(replica, id, status, now_ms),
             frozen,
         }
     }
@@ -152,7 +158,8 @@ pub fn room_state(status: &RoomStatus, now_ms: u64) -> &'static str {
 )]
 async fn read_queue(State(app): State<App>, Id(id): Id<PerformanceId>) -> Result<Response, Problem> {
     let status = use_cases::room_status(&app, id, None).await?;
-    let body = WaitingRoomBody::new(&status, app.replica.context().spread.rooms.is_stale(id), app.now_ms());
+    let body =
+        WaitingRoomBody::new(&app.replica, id, &status, app.replica.context().spread.rooms.is_stale(id));
     Ok(([(header::CACHE_CONTROL, "public, max-age=1")], axum::Json(body)).into_response())
 }
 

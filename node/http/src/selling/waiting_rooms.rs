@@ -40,7 +40,7 @@ async fn read_room(
     Id(id): Id<PerformanceId>,
 ) -> Result<axum::Json<WaitingRoomBody>, Problem> {
     authorize_performance(&context, Permission::View, id)?;
-    render_room(&context, publish_status(context.replica(), id)?)
+    render_room(&context, id, publish_status(context.replica(), id)?)
 }
 
 /// Schedule a waiting room
@@ -58,7 +58,7 @@ async fn put_room(
     Id(id): Id<PerformanceId>,
     Json(form): Json<WaitingRoomForm>,
 ) -> Result<axum::Json<WaitingRoomBody>, Problem> {
-    render_room(&context, room_settings::schedule_room(&context, id, form).await?)
+    render_room(&context, id, room_settings::schedule_room(&context, id, form).await?)
 }
 
 /// Pause a waiting room or set its message
@@ -73,7 +73,7 @@ async fn patch_room(
     Id(id): Id<PerformanceId>,
     Json(patch): Json<WaitingRoomPatch>,
 ) -> Result<axum::Json<WaitingRoomBody>, Problem> {
-    render_room(&context, room_settings::control_room(&context, id, patch).await?)
+    render_room(&context, id, room_settings::control_room(&context, id, patch).await?)
 }
 
 /// Delete a waiting room
@@ -95,8 +95,9 @@ async fn delete_room(
 
 fn render_room(
     context: &RequestContext,
+    id: PerformanceId,
     status: Option<RoomStatus>,
 ) -> Result<axum::Json<WaitingRoomBody>, Problem> {
     let status = status.filter(|status| status.mode == RoomMode::Scheduled).ok_or(Refusal::NoWaitingRoom)?;
-    Ok(axum::Json(WaitingRoomBody::new(&status, false, context.now_ms())))
+    Ok(axum::Json(WaitingRoomBody::new(context.replica(), id, &status, false)))
 }

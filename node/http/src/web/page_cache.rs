@@ -121,6 +121,7 @@ struct PageKey {
 struct SaleState {
     has_opened: bool,
     is_sold_out: bool,
+    has_tickets: bool,
     is_box_office_only: bool,
     has_waiting_room: bool,
 }
@@ -308,9 +309,11 @@ impl SaleState {
             return None;
         }
         let performance = app.selling.performance(id).filter(|_known| can_render_seat_map(app, id))?;
+        let availability = app.replica.public_availability(&performance, app.now_ms());
         Some(Self {
             has_opened: app.now_ms() >= performance.schedule.on_sale_from_ms,
-            is_sold_out: !app.selling.sold_out_performances([id]).ok()?.is_empty(),
+            is_sold_out: availability.is_sold_out(),
+            has_tickets: availability.has_tickets(),
             is_box_office_only: app.is_box_office_only(id.partition()),
             has_waiting_room: has_pass.is_some(),
         })

@@ -5,6 +5,13 @@
 
 import { at, base, unreachable } from "../nodes.js";
 import { language } from "../texts.js";
+import { money } from "../words.js";
+
+/**
+ * @typedef {{amount: number, currency: string}} Money
+ * @typedef {{left: number, lowest_price: Money | null, highest_price: Money | null, sold_out_categories: string[],
+ *   sold_out_performance_ids: string[]}} Tickets
+ */
 
 const STATUS_INTERVAL_MS = 3000;
 const PLACE_INTERVAL_MS_MIN = 2000;
@@ -103,7 +110,8 @@ async function followStatus() {
 
 /**
  * Shows the room's status, and returns the texts to announce.
- * @param {{state: string, message: string, opens_at: string | null, seed: string | null, waiting: number, available_seats: number}} status
+ * @param {{state: string, message: string, opens_at: string | null, seed: string | null, waiting: number, available_seats: number,
+ *   tickets?: Tickets}} status A node of an older release omits `tickets`.
  * @returns {(string | null)[]}
  */
 function showStatus(status) {
@@ -120,13 +128,38 @@ function showStatus(status) {
   }
   if (show("room-message", status.message) && status.message) changes.push(part("room-message").parentElement?.textContent ?? "");
   show("room-waiting", numbers.format(Math.max(status.waiting, token ? 1 : 0)));
-  show("room-available", numbers.format(status.available_seats));
+  show("room-available", numbers.format(status.tickets?.left ?? status.available_seats));
+  if (status.tickets) changes.push(...showTickets(status.tickets, status.available_seats));
   if (status.opens_at) opensAtMs = Date.parse(status.opens_at);
   if (status.seed && !part("room-draw").hidden) {
     part("room-draw").hidden = true;
     const command = part("room-command");
     command.textContent = (command.textContent ?? "").replace("--seed SEED", `--seed ${status.seed}`);
   }
+  return changes;
+}
+
+/**
+ * Shows the prices and what has sold out, and returns the texts to announce.
+ * @param {Tickets} tickets
+ * @param {number} freeSeats Includes the seats that not everybody may buy.
+ * @returns {(string | null)[]}
+ */
+function showTickets(tickets, freeSeats) {
+  const changes = [];
+  const prices = [tickets.lowest_price, tickets.highest_price].flatMap((price) => (price ? [money(price.amount, price.currency)] : []));
+  show("room-prices", [...new Set(prices)].join(" – "));
+  const categories = tickets.sold_out_categories.join(", ");
+  if (show("room-categories", categories) && categories) changes.push(`${part("room-categories").previousElementSibling?.textContent}: ${categories}`);
+  const dates = part("room-dates");
+  if (dates) {
+    for (const date of dates.querySelectorAll("dd")) date.hidden = !tickets.sold_out_performance_ids.includes(date.dataset.performance ?? "");
+    dates.hidden = !dates.querySelector("dd:not([hidden])");
+  }
+  const restricted = part("room-restricted");
+  const isRestricted = tickets.left === 0 && freeSeats > 0;
+  if (isRestricted && restricted.hidden) changes.push(restricted.textContent);
+  restricted.hidden = !isRestricted;
   return changes;
 }
 

@@ -102,8 +102,10 @@ impl HomeHighlights {
             picked.iter().take(MAX_EVENTS_PER_LIST).map(with_reason).collect()
         };
         let with_places = |listed: &ListedEvent| {
-            let free = app.replica.context().spread.availability(listed.next.as_ref()?.id)?.free;
-            (free > 0).then(|| EventCard { note: texts.count("places-left", free), ..card(listed) })
+            let availability =
+                app.replica.context().spread.public_availability(listed.next.as_ref()?, now_ms);
+            let left = availability.left().filter(|_left| availability.is_nearly_sold_out())?;
+            Some(EventCard { note: texts.count("places-left", left), ..card(listed) })
         };
         let (mut personal, mut others): (Vec<_>, Vec<_>) = picked.iter().partition(|picked| {
             matches!(picked.because, RecommendationReason::Followed(_) | RecommendationReason::LikeBooked(_))

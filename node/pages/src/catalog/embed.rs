@@ -117,7 +117,7 @@ pub(crate) async fn show_embedded_schedule(
         branding,
         storefront_href: url_of_seller(&app.replica, seller, &platform_url)
             .unwrap_or_else(|| storefront_path(&app.replica.catalog_cache().read(), seller)),
-        bills: bills.collect::<Result<_, Problem>>()?,
+        bills: bills.collect(),
     };
     let html = render_template(&page)?;
     let policy = format!(
@@ -141,14 +141,7 @@ fn accent_sheet(palette: Palette) -> String {
 }
 
 impl EmbeddedEvent {
-    /// The caller must not have locked the catalog.
-    fn new(
-        app: &App,
-        texts: Texts,
-        event: &Event,
-        venue: &Venue,
-        platform_url: &str,
-    ) -> Result<Self, Problem> {
+    fn new(app: &App, texts: Texts, event: &Event, venue: &Venue, platform_url: &str) -> Self {
         let facts = [
             Some(texts.word("kind", event.facts.kind.word())),
             event.facts.duration_min.map(|minutes| texts.with("only-minutes", "minutes", minutes)),
@@ -158,12 +151,12 @@ impl EmbeddedEvent {
         let poster = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero));
         let path = event_path(&app.replica.catalog_cache().read(), event);
         let seller = OrganizationId::from_owner(event.stamp.owner);
-        let mut showtimes = next_showtimes(app, texts, event, venue.id)?;
+        let mut showtimes = next_showtimes(app, texts, event, venue.id);
         let within_days: usize = showtimes.chunk_by(is_same_day).take(DAYS_MAX).map(<[_]>::len).sum();
         let shown = within_days.min(SHOWTIMES_MAX);
         let has_more = showtimes.len() > shown;
         showtimes.truncate(shown);
-        Ok(Self {
+        Self {
             origin: url_of_seller(&app.replica, seller, platform_url).unwrap_or_default(),
             path,
             has_other_seller: event.stamp.owner != venue.stamp.owner,
@@ -175,7 +168,7 @@ impl EmbeddedEvent {
             },
             showtimes,
             has_more,
-        })
+        }
     }
 
     fn days(&self) -> Vec<&[ShowtimeButton]> {
@@ -188,27 +181,15 @@ impl EmbeddedEvent {
 }
 
 /// Returns up to one more showtime than is shown.
-fn next_showtimes(
-    app: &App,
-    texts: Texts,
-    event: &Event,
-    venue: VenueId,
-) -> Result<Vec<ShowtimeButton>, Problem> {
-    let (cache, now_ms) = (app.replica.catalog_cache(), app.now_ms());
-    let performances: Vec<_> = cache
-        .read()
+fn next_showtimes(app: &App, texts: Texts, event: &Event, venue: VenueId) -> Vec<ShowtimeButton> {
+    let now_ms = app.now_ms();
+    let catalog = app.replica.catalog_cache().read();
+    catalog
         .listed_showtimes_at(event.id, venue, now_ms)
         .filter(|performance| performance.status == PerformanceStatus::Scheduled)
         .take(SHOWTIMES_MAX + 1)
-        .cloned()
-        .collect();
-    let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
-    let availability = app.selling.availability(&ids)?;
-    let catalog = cache.read();
-    let showtimes = performances.iter().zip(availability);
-    Ok(showtimes
-        .map(|(performance, free)| ShowtimeButton::new(app, &catalog, texts, performance, free, now_ms))
-        .collect())
+        .map(|performance| ShowtimeButton::new(app, &catalog, texts, performance, now_ms))
+        .collect()
 }
 
 fn is_same_day(one: &ShowtimeButton, other: &ShowtimeButton) -> bool {

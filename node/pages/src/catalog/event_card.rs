@@ -5,6 +5,7 @@ use std::sync::Arc;
 use marquee_http::App;
 use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::api::start_text::format_start;
+use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Event, Performance, VenueDetails};
@@ -72,6 +73,7 @@ impl EventCard {
             dates if dates > PERFORMANCE_COUNT_MAX => texts.count("over-dates", PERFORMANCE_COUNT_MAX),
             dates => texts.count("dates", dates),
         };
+        let priced = next.and_then(|next| first_with_price(app, catalog, next, now_ms));
         Self {
             href: format!("{}{query}", shop.event_path(catalog, &listed.event)),
             kind: texts.word("kind", facts.kind.word()),
@@ -80,8 +82,8 @@ impl EventCard {
                 format_start(texts, next.schedule.starts_at_ms, &catalog.time_zone(next.venue), now_ms)
             }),
             place: venue.map_or_else(String::new, |venue| format_venue_and_city(&venue.facts)),
-            from: next.and_then(|next| format_lowest_price(texts, &catalog.with_open_tiers(next), now_ms)),
-            order_fees: next.and_then(|next| order_fee_notice(texts, next)),
+            from: priced.map(|(shown, amount)| texts.money(amount, shown.sale.currency)),
+            order_fees: priced.and_then(|(shown, _amount)| order_fee_notice(texts, shown)),
             note,
             sale_notice: event_sale_notice(app, texts, listed.event.id, now_ms),
             poster: ImageView::poster(&listed.event),
@@ -111,7 +113,20 @@ pub(crate) fn format_venue_and_city(VenueDetails { name, city, .. }: &VenueDetai
     if name.ends_with(city.as_str()) { name.clone() } else { format!("{name}, {city}") }
 }
 
-/// Formats the "from" price of a performance.
-pub(crate) fn format_lowest_price(texts: Texts, performance: &Performance, now_ms: u64) -> Option<String> {
-    Some(texts.money(performance.starting_price(now_ms)?, performance.sale.currency))
+/// Returns `next` with its "from" price or, if it has no tickets left, the venue's first later performance that has.
+fn first_with_price<'c>(
+    app: &App,
+    catalog: &'c CatalogIndex,
+    next: &'c Performance,
+    now_ms: u64,
+) -> Option<(&'c Performance, i64)> {
+    let spread = &app.replica.context().spread;
+    let with_price =
+        |shown: &'c Performance| Some((shown, spread.public_availability(shown, now_ms).starting_price()?));
+    with_price(next).or_else(|| {
+        let later = catalog.showtimes_at(next.event, next.venue, next.schedule.starts_at_ms.max(now_ms));
+        let scheduled =
+            later.take(PERFORMANCE_COUNT_MAX).filter(|shown| shown.status == PerformanceStatus::Scheduled);
+        scheduled.map(Arc::as_ref).find_map(with_price)
+    })
 }

@@ -1,5 +1,6 @@
 //! The answer to "Can I buy it?" for every list, badge and button.
 
+use marquee_cluster::availability::PublicAvailability;
 use marquee_http::App;
 use marquee_ledger::EventId;
 use marquee_ledger::terms::PerformanceStatus;
@@ -69,23 +70,47 @@ impl SaleState {
     }
 }
 
+/// Returns a note if the public can buy only wheelchair spaces, or nothing without a promo code. It replaces the
+/// notice of [`SaleState::OnSale`] and [`SaleState::SoldOut`].
+pub(crate) fn availability_note(texts: Texts, availability: &PublicAvailability) -> Option<String> {
+    if availability.needs_code() {
+        Some(texts.t("promo-code-required").into_owned())
+    } else if availability.is_sold_out() && availability.has_tickets() {
+        Some(texts.t("sold-out-except-wheelchair").into_owned())
+    } else {
+        None
+    }
+}
+
+/// Returns the label of a sold-out performance in a list of dates, or `None` if it is not sold out.
+pub(crate) fn sold_out_label(texts: Texts, availability: &PublicAvailability) -> Option<String> {
+    let label = || availability_note(texts, availability).unwrap_or_else(|| texts.t("sold-out").into_owned());
+    availability.is_sold_out().then(label)
+}
+
 /// Returns why none of an event's listed performances can be bought, or `None` if one may be on sale.
 pub(crate) fn event_sale_notice(app: &App, texts: Texts, event: EventId, now_ms: u64) -> Option<String> {
     let catalog = app.replica.catalog_cache().read();
     let mut listed = catalog.listed_showtimes(event, now_ms);
     let mut closed = Vec::new();
     for performance in listed.by_ref().take(PERFORMANCES_MAX) {
-        let seats = app.replica.context().spread.availability(performance.id);
-        let state = SaleState::of(app, performance, seats.is_some_and(|seats| seats.free == 0), now_ms);
+        let availability = app.replica.context().spread.public_availability(performance, now_ms);
+        let state = SaleState::of(app, performance, availability.is_sold_out(), now_ms);
         if state == SaleState::OnSale {
             return None;
         }
-        closed.push((state, performance));
+        closed.push((state, performance, availability));
     }
-    let (state, performance) = closed.into_iter().min_by_key(|(state, _performance)| *state)?;
+    let (state, performance, availability) =
+        closed.into_iter().min_by_key(|(state, _performance, availability)| {
+            (*state, *state == SaleState::SoldOut && !availability.has_tickets())
+        })?;
     // Only a stop is known to apply to the performances that were not checked.
     if state != SaleState::Stopped && listed.next().is_some() {
         return None;
+    }
+    if state == SaleState::SoldOut {
+        return sold_out_label(texts, &availability);
     }
     state.notice(app, texts, performance, now_ms)
 }

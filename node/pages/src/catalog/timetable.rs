@@ -8,7 +8,6 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use jiff::civil::Date;
-use marquee_http::Problem;
 use marquee_http::api::start_text::format_program_day;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, VenueId};
@@ -77,14 +76,12 @@ impl Timetable {
         page_context: &PageContext,
         scope: &TimetableScope<'_>,
         requested: Option<Date>,
-    ) -> Result<Self, Problem> {
+    ) -> Self {
         let (app, texts) = (&page_context.app, page_context.texts());
         let (mut timetable, performances) = Self::select(page_context, scope, requested).unwrap_or_default();
-        let ids: Vec<_> = performances.iter().map(|performance| performance.id).collect();
-        let (availability, now_ms) = (app.selling.availability(&ids)?, scope.now_ms);
         let catalog = app.replica.catalog_cache().read();
-        for (performance, free) in performances.iter().zip(availability) {
-            let showtime = ShowtimeButton::new(app, &catalog, texts, performance, free, now_ms);
+        for performance in &performances {
+            let showtime = ShowtimeButton::new(app, &catalog, texts, performance, scope.now_ms);
             if let Some(listed) = timetable.events.iter_mut().find(|listed| listed.id == performance.event) {
                 listed.showtimes.push(showtime);
             } else if let Some(event) = catalog.event(performance.event) {
@@ -103,7 +100,7 @@ impl Timetable {
                 });
             }
         }
-        Ok(timetable)
+        timetable
     }
 
     /// Returns the timetable without its events, and the performances to show. Returns `None` if there are none.

@@ -121,7 +121,7 @@ pub(crate) async fn show_venue(
     let packages = PackageCard::list(&page_context, &shop, &[id], None).await;
     let (path, requested) = (shop.venue_path(id), day.as_deref().and_then(|day| day.parse().ok()));
     let scope = TimetableScope { venue: id, shop: &shop, now_ms };
-    let timetable = Timetable::build(&page_context, &scope, requested)?;
+    let timetable = Timetable::build(&page_context, &scope, requested);
     if day.is_some() && day != timetable.day.map(|shown| shown.to_string()) {
         return Ok(redirect_to(&timetable.day.map_or(path, |shown| scope.href(&format!("day={shown}")))));
     }

@@ -195,7 +195,7 @@ impl MessageComposer {
         if is_off
             || is_put_off
             || self.0.selling.is_online_sale_stopped(id)
-            || !self.0.selling.sold_out_performances([id])?.is_empty()
+            || self.0.selling.public_availability(id).has_none_left()
         {
             return Ok(None);
         }

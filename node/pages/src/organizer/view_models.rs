@@ -88,7 +88,9 @@ pub(super) fn performance_badge(
 ) -> Badge {
     let now_ms = localizer.now_ms();
     let schedule = performance.schedule;
-    let is_full = counts.is_some_and(|counts| counts.free == 0 && counts.held == 0 && counts.capacity > 0);
+    // Held seats may return, so they are not yet a sell-out for the seller.
+    let is_full = counts.is_some_and(|counts| counts.held == 0 && counts.capacity > 0)
+        && app.replica.public_availability(performance, now_ms).is_sold_out();
     let (key, kind, name) = match SaleState::of(app, performance, is_full, now_ms) {
         SaleState::Cancelled => ("cancelled", "bad", localizer.t("org-status-cancelled")),
         SaleState::Ended if schedule.starts_at_ms <= now_ms => ("over", "", localizer.t("org-status-over")),

@@ -28,6 +28,7 @@ use super::exchange_review::open_checkout;
 use super::seat_selection::{parse_selection, show_exchange_seats};
 use super::ticket_form::parse_tickets;
 use super::waiting_room::redirect_to_queue;
+use crate::catalog::sale_state::sold_out_label;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -335,7 +336,6 @@ impl<'v> ExchangeFlow<'v> {
         });
         let shown = self.chosen_target(choices).unwrap_or_else(|| Arc::clone(&current.performance));
         let targets = self.targets(shown.event);
-        let sold_out = selling.sold_out_performances(targets.iter().map(|target| target.id))?;
         let dates = targets.iter().map(|target| {
             let details = selling.performance_details(target.id);
             let mut notes = vec![details.as_ref().map(distinct_hall_name).unwrap_or_default()];
@@ -345,9 +345,7 @@ impl<'v> ExchangeFlow<'v> {
             if target.id == self.order.performance {
                 notes.push(texts.t("exchange-current-date").into_owned());
             }
-            if sold_out.contains(&target.id) {
-                notes.push(texts.t("sold-out").into_owned());
-            }
+            notes.extend(sold_out_label(texts, &selling.public_availability(target.id)));
             notes.retain(|note| !note.is_empty());
             ChoiceView {
                 value: target.id.to_string(),

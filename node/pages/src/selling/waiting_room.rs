@@ -10,7 +10,9 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::Response;
 use data_encoding::HEXLOWER;
 use marquee_cluster::queue::{QueueAnswer, RoomMode, RoomStatus, SaleState, Token};
+use marquee_http::api::availability::RoomTickets;
 use marquee_http::api::display_text::{format_venue, title_with_formats};
+use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::{Id, Query};
 use marquee_http::selling::queue::{pass_cookie_name, room_state};
@@ -19,6 +21,7 @@ use marquee_http::{App, Problem, kinds};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::command::Secret;
 use marquee_ledger::hold::CustomerKey;
+use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{enter_queue, room_status};
 use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
@@ -79,6 +82,15 @@ struct WaitingPage {
     opens_in: String,
     waiting: String,
     available: String,
+    /// Whether seats are free, but none that everybody may buy.
+    is_restricted: bool,
+    /// The price range of the tickets that are left. Empty if there are none.
+    prices: String,
+    order_fees: Option<String>,
+    sold_out_categories: String,
+    /// Empty unless the room is shared. Lists all its performances, so that the script can show them as they sell out.
+    dates: Vec<SharedDate>,
+    has_sold_out_dates: bool,
     /// Empty unless the visitor is in the queue.
     token: String,
     /// Empty while it is unknown, like `wait`.
@@ -91,6 +103,12 @@ struct WaitingPage {
     needs_confirmation: bool,
     /// The command that verifies the draw. Empty for a room without a draw.
     verify_command: String,
+}
+
+struct SharedDate {
+    id: PerformanceId,
+    label: String,
+    is_sold_out: bool,
 }
 
 struct StateText {
@@ -329,6 +347,8 @@ fn build_page(
     let opens_in = status.sale.opens_at_ms.checked_sub(now_ms).filter(|_ms| is_selling);
     let poll_seconds = answer.map_or(0, |answer| answer.poll_seconds);
     let drawn = answer.filter(|_answer| !status.awaits_draw());
+    let tickets = RoomTickets::new(&app.replica, id, status, now_ms);
+    let dates = shared_dates(page_context, &showing, status, &tickets);
     Ok(WaitingPage {
         frame: page_context.performance_layout(&showing),
         id: id.to_string(),
@@ -347,7 +367,13 @@ fn build_page(
         opens_at_ms: status.sale.opens_at_ms,
         opens_in: opens_in.map_or_else(String::new, |ms| format_age(texts, Duration::from_millis(ms))),
         waiting: texts.number(status.waiting.max(u64::from(answer.is_some()))),
-        available: texts.number(status.sale.free_seats),
+        available: texts.number(tickets.left),
+        is_restricted: tickets.left == 0 && status.sale.free_seats > 0,
+        prices: texts.price_range(tickets.prices(), showing.performance.sale.currency),
+        order_fees: order_fee_notice(texts, &showing.performance),
+        sold_out_categories: tickets.sold_out_categories.join(", "),
+        has_sold_out_dates: dates.iter().any(|date| date.is_sold_out),
+        dates,
         token: answer.map_or_else(String::new, |answer| answer.token.clone()),
         position: drawn.map_or_else(String::new, |answer| texts.number(answer.position)),
         wait: format_wait(texts, drawn.and_then(|answer| answer.wait_seconds)),
@@ -357,6 +383,30 @@ fn build_page(
         needs_confirmation: problem.is_some_and(|problem| problem.code() == kinds::EMAIL_UNCONFIRMED.code),
         verify_command: verify_command(status, answer).unwrap_or_default(),
     })
+}
+
+fn shared_dates(
+    page_context: &PageContext,
+    showing: &PerformanceDetails,
+    status: &RoomStatus,
+    tickets: &RoomTickets,
+) -> Vec<SharedDate> {
+    if status.performances.len() < 2 {
+        return Vec::new();
+    }
+    let app = &page_context.app;
+    let describe = |id: &PerformanceId| {
+        let date = app.selling.performance_details(*id)?;
+        let starts_at_ms = date.performance.schedule.starts_at_ms;
+        let when = format_start(page_context.texts(), starts_at_ms, &date.zone, app.now_ms()).text;
+        let label = if date.event.id == showing.event.id {
+            when
+        } else {
+            format!("{} · {when}", date.event.facts.title)
+        };
+        Some(SharedDate { id: *id, label, is_sold_out: tickets.sold_out_performance_ids.contains(id) })
+    };
+    status.performances.iter().filter_map(describe).collect()
 }
 
 /// Rounds up to minutes, because the estimate is no more precise than that.

@@ -29,7 +29,6 @@ use marquee_state::partition::Partition;
 use crate::messaging::email_preferences;
 use crate::messaging::queueing::{MessageFanout, is_feature_level_error, submit_message_command};
 use crate::organizations::payment_blocks::seller_id;
-use crate::selling::availability_of;
 
 /// The interval between checks for available seats.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
@@ -133,7 +132,7 @@ pub async fn notify_due_waitlists(
             if replica.snapshot()?.shards()?.is_paused(waitlist_shard(*performance)) {
                 continue;
             }
-            let called = match sale_status(replica, *performance)? {
+            let called = match sale_status(replica, *performance) {
                 SaleStatus::Unknown => Ok(()),
                 SaleStatus::Cancelled => close_cancelled_waitlist(replica, *performance).await,
                 SaleStatus::Over => delete_waitlist(replica, *performance).await,
@@ -172,28 +171,25 @@ enum SaleStatus {
     Cancelled,
     /// Sales have ended.
     Over,
-    /// This many seats can be bought.
+    /// The public can buy this many tickets.
     Free(u32),
 }
 
-fn sale_status(replica: &Replica, id: PerformanceId) -> Result<SaleStatus, Failure> {
+fn sale_status(replica: &Replica, id: PerformanceId) -> SaleStatus {
     let Some(performance) = replica.catalog_cache().read().performance(id).cloned() else {
-        return Ok(SaleStatus::Unknown);
+        return SaleStatus::Unknown;
     };
     if performance.status == PerformanceStatus::Cancelled {
-        return Ok(SaleStatus::Cancelled);
+        return SaleStatus::Cancelled;
     }
     if performance.schedule.sold_until_ms() <= replica.now_ms() {
-        return Ok(SaleStatus::Over);
+        return SaleStatus::Over;
     }
     if replica.now_ms() < performance.schedule.on_sale_from_ms {
-        return Ok(SaleStatus::Free(0));
+        return SaleStatus::Free(0);
     }
-    let free = match replica.replica_for(Partition::Venue(id.partition())) {
-        Some(home) => home.snapshot()?.ledger()?.performance(id)?.map(|sold| availability_of(&sold)),
-        None => replica.context().spread.availability(id),
-    };
-    Ok(free.map_or(SaleStatus::Unknown, |free| SaleStatus::Free(free.free)))
+    let left = replica.public_availability(&performance, replica.now_ms()).left();
+    left.map_or(SaleStatus::Unknown, SaleStatus::Free)
 }
 
 /// The next action for a waitlist.

@@ -150,7 +150,7 @@ async fn published_catalog_is_publicly_readable() {
     let shown = read.json();
     assert_eq!(shown["starts_at"], "2099-06-06T02:30:00Z");
     assert_eq!(shown["local_starts_at"], "2099-06-05T19:30:00");
-    assert_eq!(shown["availability"], json!({"capacity": 35, "free": 35}));
+    assert_eq!([&shown["availability"]["capacity"], &shown["availability"]["free"]], [35, 35]);
     assert_eq!((&shown["event"]["title"], &shown["venue"]["zip"]), (&json!("Hamlet"), &json!("94612")));
     assert_eq!(shown["prices"][1], json!({"category": "stalls", "concession": "child", "amount": 2000}));
     assert_eq!(shown["refund_policy"], json!({"until_hours_before": 24, "share_percent": 100}));

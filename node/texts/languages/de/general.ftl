@@ -16,6 +16,8 @@ search-everything = Alles durchsuchen
 more-menu = Mehr
 how-refunds-work = So funktionieren Erstattungen
 from-price = ab [{ $price }]
+sold-out-except-wheelchair = Ausverkauft, bis auf Rollstuhlplätze
+promo-code-required = Nur mit Aktionscode
 stars-of-five = { $stars } von 5 Sternen
 
 tickets = { $count ->

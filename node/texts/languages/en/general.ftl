@@ -20,6 +20,8 @@ more-menu = More
 how-refunds-work = How refunds work
 # The price in brackets is shown larger.
 from-price = from [{ $price }]
+sold-out-except-wheelchair = Sold out, except for wheelchair spaces
+promo-code-required = Promo code required
 stars-of-five = { $stars } of 5 stars
 
 tickets = { $count ->

@@ -16,6 +16,8 @@ search-everything = Buscar en todo el sitio
 more-menu = Más
 how-refunds-work = Cómo funcionan los reembolsos
 from-price = desde [{ $price }]
+sold-out-except-wheelchair = Agotado, salvo plazas para silla de ruedas
+promo-code-required = Solo con código promocional
 stars-of-five = { $stars } de 5 estrellas
 
 tickets = { $count ->

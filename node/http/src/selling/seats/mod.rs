@@ -18,6 +18,7 @@ use marquee_state::catalog::query::TimeBound;
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use crate::api::availability::AvailabilityBody;
 use crate::api::references::{HallReference, MoneyBody, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{DraftAccess, Id, IfNoneMatch, PagedList, Pagination};
@@ -182,7 +183,7 @@ struct PriceBody {
 /// The availability of a performance.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = PerformanceSeats)]
-struct AvailabilityBody {
+struct PerformanceSeatsBody {
     /// The performance.
     #[schema(value_type = String)]
     performance_id: PerformanceId,
@@ -194,12 +195,14 @@ struct AvailabilityBody {
     venue: VenueReference,
     /// The hall.
     hall: HallReference,
-    /// Number of available tickets.
+    /// Number of seats that are not sold, held or off sale, including those that the public cannot buy.
     free: u32,
     /// Total capacity.
     capacity: u32,
-    /// The lowest price of the default ticket type, including tax and per-ticket fees.
+    /// The lowest price of the default ticket type, including tax and per-ticket fees, even if its seats are sold out.
     from_price: Option<MoneyBody>,
+    /// The tickets that the public can buy.
+    availability: AvailabilityBody,
 }
 
 /// Get a performance's seats
@@ -254,13 +257,13 @@ pub async fn warm_seat_map(app: &App, id: PerformanceId) {
         ("limit" = Option<usize>, Query, description = "1 to 200. Defaults to 50"),
         ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, description = "A page of performances", body = PagedList<AvailabilityBody>)),
+    responses((status = 200, description = "A page of performances", body = PagedList<PerformanceSeatsBody>)),
 )]
 async fn read_event_availability(
     State(app): State<App>,
     Id(id): Id<EventId>,
     page: Pagination,
-) -> Result<axum::Json<PagedList<AvailabilityBody>>, Problem> {
+) -> Result<axum::Json<PagedList<PerformanceSeatsBody>>, Problem> {
     list_availability(&app, id, &page, None)
 }
 
@@ -274,13 +277,13 @@ async fn read_event_availability(
         ("limit" = Option<usize>, Query, description = "1 to 200. Defaults to 50"),
         ("cursor" = Option<String>, Query, description = "The `next` value of the previous page"),
     ),
-    responses((status = 200, description = "A page of performances", body = PagedList<AvailabilityBody>)),
+    responses((status = 200, description = "A page of performances", body = PagedList<PerformanceSeatsBody>)),
 )]
 async fn read_movie_availability(
     State(app): State<App>,
     Id(id): Id<EventId>,
     page: Pagination,
-) -> Result<axum::Json<PagedList<AvailabilityBody>>, Problem> {
+) -> Result<axum::Json<PagedList<PerformanceSeatsBody>>, Problem> {
     list_availability(&app, id, &page, Some(EventKind::Movie))
 }
 
@@ -289,7 +292,7 @@ fn list_availability(
     event: EventId,
     page: &Pagination,
     kind: Option<EventKind>,
-) -> Result<axum::Json<PagedList<AvailabilityBody>>, Problem> {
+) -> Result<axum::Json<PagedList<PerformanceSeatsBody>>, Problem> {
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
     let (shown, next) = {
         let catalog = app.replica.catalog_cache().read();
@@ -299,20 +302,20 @@ fn list_availability(
         let page = catalog.performances(event, from, None, after, page.limit);
         (page.items, page.next)
     };
-    let ids: Vec<_> = shown.iter().map(|performance| performance.id).collect();
-    let free = app.selling.availability(&ids)?;
-    let items = ids.iter().zip(free).filter_map(|(id, free)| {
-        let free = free.filter(|free| free.is_scheduled)?;
-        let showing = app.selling.performance_details(*id)?;
+    let items = shown.iter().filter_map(|performance| {
+        let availability = app.replica.public_availability(performance, app.now_ms());
+        let free = availability.totals().filter(|free| free.is_scheduled)?;
+        let showing = app.selling.performance_details(performance.id)?;
         let starts_at_ms = showing.performance.schedule.starts_at_ms;
-        Some(AvailabilityBody {
-            performance_id: *id,
+        Some(PerformanceSeatsBody {
+            performance_id: performance.id,
             starts_at: format_timestamp(starts_at_ms),
             local_starts_at: format_local_time(starts_at_ms, &showing.zone),
             venue: VenueReference::new(&showing.venue),
             hall: HallReference::new(&showing.hall),
             free: free.free,
             capacity: free.capacity,
+            availability: AvailabilityBody::new(&availability, performance.sale.currency),
             from_price: MoneyBody::lowest_price(
                 &app.selling.with_open_tiers(showing.performance),
                 app.now_ms(),

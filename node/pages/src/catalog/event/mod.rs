@@ -180,9 +180,6 @@ pub(crate) async fn build_event_page(
     venues.truncate(VENUES_SHOWN_MAX);
     let packages = PackageCard::list(page_context, shop, &venues, Some(id)).await;
     let ids: Vec<_> = dates.shown.iter().map(|shown| shown.id).collect();
-    let free = page_context.app.selling.availability(&ids)?;
-    let full = ids.iter().zip(&free).filter(|(_id, free)| free.is_some_and(|free| free.free == 0));
-    let full = full.map(|(id, _free)| *id).collect();
     let described = &dates.shown[..dates.shown.len().min(JSON_LD_PERFORMANCES_MAX)];
     let mut frame = page_context.shop_layout(NavItem::Events, shop, "");
 
@@ -193,7 +190,7 @@ pub(crate) async fn build_event_page(
         .ok_or_else(|| Problem::not_found("event"))?;
     frame.address = page_context.event_url(event);
     let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
-    let showtimes = Showtimes::new(&page_context.app, &catalog, texts, &dates, &free, now_ms);
+    let showtimes = Showtimes::new(&page_context.app, &catalog, texts, &dates, now_ms);
     let can_remind = page_context.app.settings().cluster.mail.is_enabled() && !event.is_draft();
     Ok(EventPage {
         frame,
@@ -228,7 +225,7 @@ pub(crate) async fn build_event_page(
         showtimes,
         preview_key: page_context.preview_key().to_owned(),
         address: format!("{}/events/{id}", front.0),
-        structured: json_ld::event_json_ld(&page_context.app, event, described, &full, now_ms, &front.0),
+        structured: json_ld::event_json_ld(&page_context.app, event, described, now_ms, &front.0),
         rating: rating_view(&catalog, texts, id),
         reviews,
         reviewing,

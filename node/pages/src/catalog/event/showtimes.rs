@@ -7,13 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::civil::Date;
-use marquee_cluster::public_cache::SeatAvailability;
 use marquee_http::App;
 use marquee_http::api::price_text::price_notice_with_limits;
 use marquee_http::api::start_text::{format_program_day, late_show_label};
 use marquee_http::extract::encode_cursor;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
-use marquee_services::search::themed_lists::is_nearly_sold_out;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::program_day;
@@ -21,8 +19,8 @@ use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
 
 use super::ShowtimeFilter;
-use crate::catalog::event_card::{format_lowest_price, format_venue_and_city};
-use crate::catalog::sale_state::SaleState;
+use crate::catalog::event_card::format_venue_and_city;
+use crate::catalog::sale_state::{SaleState, availability_note};
 use crate::web::formatting::url_encode;
 
 /// Maximum days per page. `event.css` has a rule for each tab.
@@ -90,9 +88,9 @@ pub(crate) struct ShowtimeButton {
     pub(crate) price_notice: String,
     /// `open`, `few`, `full`, `soon`, `stopped` or `over`.
     pub(crate) state: &'static str,
-    /// Label of the state. Empty for `open`.
+    /// Label of the state. Empty for `open`, unless a promo code is required.
     pub(crate) note: String,
-    /// Share of the seats that are taken, from 0 to 10. `None` if unknown or not on sale.
+    /// Share of the public seats that are taken, from 0 to 10. `None` if unknown or not on sale.
     pub(crate) taken: Option<u64>,
     pub(crate) formats: Vec<String>,
     /// Accessibility features.
@@ -156,20 +154,18 @@ impl Showtimes {
         self.code = code;
     }
 
-    /// `free` must have one entry per performance in `dates`.
     pub(super) fn new(
         app: &App,
         catalog: &CatalogIndex,
         texts: Texts,
         dates: &PerformanceBatch,
-        free: &[Option<SeatAvailability>],
         now_ms: u64,
     ) -> Self {
         let place = |venue| catalog.venue(venue).map(|venue| format_venue_and_city(&venue.facts));
         let mut days: BTreeMap<Date, DayShowtimes> = BTreeMap::new();
-        for (performance, free) in dates.shown.iter().zip(free) {
+        for performance in &dates.shown {
             let (venue, showing) =
-                (performance.venue, ShowtimeButton::new(app, catalog, texts, performance, *free, now_ms));
+                (performance.venue, ShowtimeButton::new(app, catalog, texts, performance, now_ms));
             let day = days.entry(listed_day(catalog, performance, now_ms));
             let stages = &mut day
                 .or_insert_with(|| DayShowtimes { when: showing.day.clone(), stages: Vec::new() })
@@ -268,14 +264,14 @@ impl ShowtimeButton {
         catalog: &CatalogIndex,
         texts: Texts,
         performance: &Performance,
-        free: Option<SeatAvailability>,
         now_ms: u64,
     ) -> Self {
         let (schedule, zone) = (&performance.schedule, catalog.time_zone(performance.venue));
         let when = texts.format_time(schedule.starts_at_ms, &zone, now_ms);
         let day = format_program_day(texts, schedule.starts_at_ms.max(now_ms), &zone, now_ms);
-        let sale = SaleState::of(app, performance, free.is_some_and(|free| free.free == 0), now_ms);
-        let last_seats = free.filter(|free| is_nearly_sold_out(*free));
+        let availability = app.replica.public_availability(performance, now_ms);
+        let sale = SaleState::of(app, performance, availability.is_sold_out(), now_ms);
+        let last_seats = availability.left().filter(|_left| availability.is_nearly_sold_out());
         let state = match sale {
             SaleState::OnSale if last_seats.is_some() => "few",
             SaleState::OnSale => "open",
@@ -285,9 +281,10 @@ impl ShowtimeButton {
             SaleState::Stopped | SaleState::BoxOffice => "stopped",
             SaleState::Ended | SaleState::Cancelled => "over",
         };
-        let note = sale
-            .notice(app, texts, performance, now_ms)
-            .or_else(|| last_seats.map(|seats| texts.count("places-left", seats.free)))
+        let note = availability_note(texts, &availability)
+            .filter(|_note| matches!(sale, SaleState::OnSale | SaleState::SoldOut))
+            .or_else(|| sale.notice(app, texts, performance, now_ms))
+            .or_else(|| last_seats.map(|left| texts.count("places-left", left)))
             .unwrap_or_default();
         let time_note = if now_ms <= schedule.starts_at_ms {
             late_show_label(texts, &day, &when)
@@ -300,7 +297,9 @@ impl ShowtimeButton {
         let hall = catalog.hall(performance.hall).filter(|_hall| has_halls);
         let is_sold = matches!(state, "open" | "few");
         let current = catalog.with_open_tiers(performance);
-        let from = format_lowest_price(texts, &current, now_ms)
+        let from = availability
+            .starting_price()
+            .map(|amount| texts.money(amount, performance.sale.currency))
             .filter(|_price| is_sold || matches!(sale, SaleState::NotYet | SaleState::BoxOffice));
         Self {
             href: (state != "over").then(|| format!("/performances/{}", performance.id)),
@@ -322,8 +321,9 @@ impl ShowtimeButton {
             from,
             state,
             note,
-            taken: free.filter(|_free| is_sold).and_then(|SeatAvailability { free, capacity, .. }| {
-                (u64::from(capacity.saturating_sub(free)) * 10).checked_div(capacity.into())
+            taken: availability.left().filter(|_left| is_sold).and_then(|left| {
+                let capacity = availability.capacity();
+                (u64::from(capacity.saturating_sub(left)) * 10).checked_div(capacity.into())
             }),
             formats: performance.formats.iter().map(|format| texts.word("format", format.word())).collect(),
             aids: performance.accessibility.iter().map(|aid| texts.word("aid", aid.word())).collect(),

@@ -1,21 +1,17 @@
 //! JSON-LD structured data for the event page.
 
-use std::collections::BTreeSet;
-
-use marquee_formats::jsonld::{DetailLevel, build_graph};
+use marquee_formats::jsonld::{DetailLevel, build_graph_with_availability};
 use marquee_http::App;
-use marquee_ledger::PerformanceId;
+use marquee_http::api::availability::tickets_left;
 use marquee_state::catalog::entity::{Event, Performance};
 
 use crate::catalog::sale_state::SaleState;
 
-/// Returns the content of an `application/ld+json` script element, with one item per performance. Those in
-/// `full` are marked as sold out.
+/// Returns the content of an `application/ld+json` script element, with one item per performance.
 pub(crate) fn event_json_ld(
     app: &App,
     event: &Event,
     performances: &[std::sync::Arc<Performance>],
-    full: &BTreeSet<PerformanceId>,
     now_ms: u64,
     front: &str,
 ) -> String {
@@ -23,12 +19,16 @@ pub(crate) fn event_json_ld(
     // The graph omits a performance whose venue this node does not know yet.
     let described = performances.iter().filter(|performance| catalog.venue(performance.venue).is_some());
     let items = described.clone().map(|performance| (event, performance));
-    let mut document = build_graph(&catalog, items, full, now_ms, front, DetailLevel::Briefly);
+    let left =
+        |performance: &Performance| tickets_left(&app.replica.public_availability(performance, now_ms));
+    let mut document =
+        build_graph_with_availability(&catalog, items, &left, now_ms, front, DetailLevel::Briefly);
     for (index, performance) in described.enumerate() {
-        let url = match SaleState::of(app, performance, full.contains(&performance.id), now_ms) {
+        let url = match SaleState::of(app, performance, false, now_ms) {
             SaleState::Stopped => "https://schema.org/OutOfStock",
-            SaleState::BoxOffice => "https://schema.org/InStoreOnly",
+            SaleState::BoxOffice if !left(performance).is_sold_out => "https://schema.org/InStoreOnly",
             SaleState::OnSale
+            | SaleState::BoxOffice
             | SaleState::NotYet
             | SaleState::SoldOut
             | SaleState::Ended

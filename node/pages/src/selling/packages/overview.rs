@@ -1,22 +1,29 @@
 //! `/packages/{id}`: a package's performances and prices. Also the cards that lead there.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
 use futures_util::future::join_all;
+use marquee_cluster::availability::PublicAvailability;
 use marquee_http::Problem;
 use marquee_http::api::display_text::format_venue;
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::Id;
 use marquee_ledger::packages::OfferPrice;
+use marquee_ledger::terms::Price;
 use marquee_ledger::{EventId, PackageId, PerformanceId, VenueId};
 use marquee_services::organizations::storefronts::Shop;
-use marquee_services::selling::packages;
+use marquee_services::selling::{PerformanceDetails, packages};
+use marquee_state::catalog::entity::Performance;
 use marquee_texts::Texts;
 
 use super::seats::query_values;
 use super::{ShopPackage, describe_kind, describe_saving, highest_order_fees, min_events, sale_notice};
 use crate::catalog::images::ImageView;
+use crate::catalog::sale_state::sold_out_label;
 use crate::selling::payment_options::{describe_options, package_options};
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout};
@@ -62,7 +69,9 @@ struct DateOption {
     id: PerformanceId,
     when: String,
     is_chosen: bool,
-    is_sold_out: bool,
+    sold_out_label: Option<String>,
+    /// Whether a seat can be bought, if only a wheelchair space.
+    has_tickets: bool,
 }
 
 struct PriceRow {
@@ -109,7 +118,8 @@ impl PackageCard {
             prices: texts.price_range(offer.prices.iter().map(|price| price.amount), offer.package.currency),
             order_fees: highest_order_fees(texts, &package.dates),
             saving: describe_saving(texts, offer),
-            sale_notice: sale_notice(page_context, offer),
+            sale_notice: sale_notice(page_context, offer)
+                .or_else(|| is_sold_out(page_context, package).then(|| texts.t("sold-out").into_owned())),
         }
     }
 }
@@ -141,7 +151,7 @@ pub(super) fn render(
         payment_notice: package_options(page_context, offer)
             .map(|options| describe_options(texts, options.has_bank_transfer, options.has_cards)),
         is_series: offer.package.is_series(),
-        events: group_by_event(page_context, package, &query_values(uri, "date"))?,
+        events: group_by_event(page_context, package, &query_values(uri, "date")),
         prices: offer.prices.iter().map(|price| price_row(texts, package, price)).collect(),
         price_note: match min_events(offer) {
             Some(count) => texts.count("season-price-choice", count),
@@ -153,21 +163,18 @@ pub(super) fn render(
     })
 }
 
-fn group_by_event(
-    page_context: &PageContext,
-    package: &ShopPackage,
-    chosen: &[String],
-) -> Result<Vec<EventDates>, Problem> {
-    let sold_out = page_context.app.selling.sold_out_performances(package.offer.dates.iter().copied())?;
+fn group_by_event(page_context: &PageContext, package: &ShopPackage, chosen: &[String]) -> Vec<EventDates> {
     let mut events: Vec<EventDates> = Vec::new();
     for date in &package.dates {
         let id = date.performance.id;
         let start_ms = date.performance.schedule.starts_at_ms;
+        let availability = date_availability(page_context, package, date);
         let option = DateOption {
             id,
             when: format_start(page_context.texts(), start_ms, &date.zone, page_context.app.now_ms()).text,
             is_chosen: chosen.contains(&id.to_string()),
-            is_sold_out: sold_out.contains(&id),
+            sold_out_label: sold_out_label(page_context.texts(), &availability),
+            has_tickets: availability.has_tickets(),
         };
         match events.iter_mut().find(|event| event.id == date.event.id) {
             Some(event) => event.dates.push(option),
@@ -180,7 +187,37 @@ fn group_by_event(
             }),
         }
     }
-    Ok(events)
+    events
+}
+
+/// Counts only the seats for which the package has a price. It needs no promo code for a hidden ticket type.
+fn date_availability(
+    page_context: &PageContext,
+    package: &ShopPackage,
+    date: &PerformanceDetails,
+) -> PublicAvailability {
+    let Performance { sale, seat_map_version, .. } = &*date.performance;
+    let categories = date.hall.map_summary(*seat_map_version).map_or(&[][..], |map| &map.categories);
+    let is_offered = |single: &Price| {
+        let category = categories.get(usize::from(single.category)).map(|category| &category.key);
+        let ticket_type = sale.concessions.get(usize::from(single.concession));
+        let mut offered = package.offer.prices.iter();
+        offered.any(|price| Some(&price.category) == category && Some(&price.ticket_type) == ticket_type)
+    };
+    let mut in_package = Performance::clone(&date.performance);
+    Arc::make_mut(&mut in_package.sale).prices.retain(is_offered);
+    let app = &page_context.app;
+    app.replica.availability_with_code(&in_package, &sale.rules().hidden_concessions, app.now_ms())
+}
+
+/// Returns whether too few performances have tickets for a complete set.
+fn is_sold_out(page_context: &PageContext, package: &ShopPackage) -> bool {
+    let available =
+        package.dates.iter().filter(|date| date_availability(page_context, package, date).has_tickets());
+    match min_events(&package.offer) {
+        Some(count) => available.map(|date| date.event.id).collect::<BTreeSet<_>>().len() < count,
+        None => available.count() < package.dates.len(),
+    }
 }
 
 fn price_row(texts: Texts, package: &ShopPackage, price: &OfferPrice) -> PriceRow {

@@ -202,7 +202,7 @@ pub async fn request_notification(
         }
     };
     if context.now_ms() >= performance.schedule.on_sale_from_ms
-        && context.selling().sold_out_performances([id])?.is_empty()
+        && !context.selling().public_availability(id).has_none_left()
         && !context.is_box_office_only(id.partition())
     {
         return Err(Problem::new(kinds::NOT_SOLD_OUT));
