@@ -14,7 +14,7 @@ const isPlainCount = (/** @type {string | number} */ value) => grouping && /^\d{
 
 await learn("");
 
-/** Fetches the texts of a part: `seats-`, `hall-`, `kills-`, `office-` or `tools-`. Resolves when they can be said. */
+/** Fetches the texts of a part: `seats-`, `choosing-`, `hall-`, `kills-`, `office-` or `tools-`. Resolves when they can be said. */
 export async function learn(part) {
   const { default: more } = await import(`./texts/${part}${language}.js`);
   Object.assign(messages, more);

@@ -3,12 +3,13 @@
 import { make } from "../elements.js";
 import { t } from "../texts.js";
 import { money } from "../words.js";
+import { Neighbours } from "./neighbours.js";
 import { middle, propose, proposeApart } from "./proposal.js";
 
 export class Finder {
   /** @param on.tell shows a notice, on.say announces a text, on.chart is the map, on.proposal is the element below it */
-  constructor(hall, neighbours, choice, filter, on) {
-    Object.assign(this, { hall, neighbours, choice, filter, on });
+  constructor(hall, choice, filter, on) {
+    Object.assign(this, { hall, neighbours: new Neighbours(hall), choice, filter, on });
     // A proposal speaks of what is chosen: it goes when that changes.
     choice.onChange(() => (on.proposal.hidden = true));
   }

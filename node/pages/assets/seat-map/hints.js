@@ -3,16 +3,21 @@
 import { make } from "../elements.js";
 import { t } from "../texts.js";
 import { list } from "../words.js";
+import { Neighbours } from "./neighbours.js";
 
 export class Hints {
-  /** @param together proposes as many seats side by side, near those that were chosen */
-  constructor(root, hall, neighbours, choice, together) {
-    Object.assign(this, { root, hall, neighbours, choice, together });
+  /**
+   * @param summary the line that names the chosen seats on a phone
+   * @param together proposes as many seats side by side, near those that were chosen
+   */
+  constructor(root, summary, hall, choice, together) {
+    Object.assign(this, { root, summary, hall, neighbours: new Neighbours(hall), choice, together });
     choice.onChange(() => this.show());
     hall.onChange((seats) => seats.length > 0 && choice.seats.size > 0 && this.show());
   }
 
   show() {
+    this.summary.textContent = this.neighbours.rowsAndSeats(this.choice.seats.keys());
     const hints = [this.#apart(), this.#lonely()].filter(Boolean);
     const told = hints.map((hint) => hint.textContent).join();
     // The same words again would be read out again.

@@ -4,14 +4,13 @@ import { call, Refused, visit } from "../api.js";
 import { announcer, make, nextTask } from "../elements.js";
 import { holds, watch as watchHolds } from "../hold/own.js";
 import { language, learn, t } from "../texts.js";
-import { money, tickets } from "../words.js";
+import { list, money, tickets } from "../words.js";
 import { Basket, bindSheet } from "./basket.js";
 import { Chart } from "./chart.js";
 import { Choice } from "./choice.js";
 import { follow, loadSeats } from "./documents.js";
 import { bindFilter, bindLegend, Filter } from "./filter.js";
 import { FREE, Hall } from "./hall.js";
-import { Neighbours } from "./neighbours.js";
 import { SeatList } from "./seat-list.js";
 
 /** Shorter interruptions of the stream are not reported. */
@@ -53,7 +52,6 @@ async function start() {
   await nextTask();
   const choice = new Choice(hall, Number(root.dataset.ticketLimit) || 100);
   const filter = new Filter(hall);
-  const neighbours = new Neighbours(hall);
   const basket = new Basket(root, hall, choice, (words) => notice("warn", words));
   const pick = picker(hall, choice);
   await nextTask();
@@ -70,23 +68,20 @@ async function start() {
   });
   let loaded;
   /** The sketch is drawn by a module that is loaded when somebody looks at a seat first. */
-  const sight = () => (loaded ??= import("./sight.js").then(({ Sight }) => new Sight(part("sight"), hall, chart.grid)));
-  const find = finding(({ Finder }) => new Finder(hall, neighbours, choice, filter, { tell: notice, chart, proposal: part("proposal"), say }));
-  const go = () => hold(hall, neighbours, choice, basket, find);
-  choice.onChange(() => {
-    chart.choose(choice.seats.keys());
-    part("chosen-seats").textContent = neighbours.rowsAndSeats(choice.seats.keys());
-  });
+  const sight = () => (loaded ??= withTexts(import("./sight.js")).then(({ Sight }) => new Sight(part("sight"), hall, chart.grid)));
+  const find = finding(({ Finder }) => new Finder(hall, choice, filter, { tell: notice, chart, proposal: part("proposal"), say }));
+  const go = () => hold(hall, choice, basket, find);
+  choice.onChange(() => chart.choose(choice.seats.keys()));
   filter.onChange(() => chart.filterChanged());
   await nextTask();
   new SeatList(part("seat-list"), part("seat-search"), hall, choice, filter, pick);
-  choice.onChange(() => choice.seats.size > 0 && hint(hall, neighbours, choice, find));
+  choice.onChange(() => choice.seats.size > 0 && hint(hall, choice, find));
   if (part("best-available")) bindBest(part("best-available"), find);
   for (const legend of root.querySelectorAll(".legend")) bindLegend(legend, filter);
   if (part("filter")) bindFilter(part("filter"), filter, say);
   bindSheet(root);
   bindTools(chart, hall, sight);
-  watch(hall, neighbours, choice, basket, find);
+  watch(hall, choice, basket, find);
   for (const button of root.querySelectorAll("[data-continue]")) button.addEventListener("click", go);
   root.querySelector("[data-clear]").addEventListener("click", () => choice.clear());
   bindOwn(hall, choice, chart);
@@ -94,11 +89,34 @@ async function start() {
   root.dataset.ready = "true";
 }
 
+/**
+ * Loads the texts of an on-demand module in parallel with it.
+ * @template T
+ * @param {Promise<T>} module
+ * @returns {Promise<T>}
+ */
+async function withTexts(module) {
+  return (await Promise.all([module, learn("choosing-")]))[0];
+}
+
+/**
+ * Names seats by row, or one by one if the module for that fails to load.
+ * @param {Hall} hall
+ * @param {number[]} seats
+ * @returns {Promise<string>}
+ */
+function nameSeats(hall, seats) {
+  return withTexts(import("./neighbours.js")).then(
+    ({ Neighbours }) => new Neighbours(hall).places(seats),
+    () => list(seats.map((seat) => hall.place(seat))),
+  );
+}
+
 /** What finds seats comes when somebody asks for it first: `find(act, otherwise)` acts with it, or otherwise if it does not come. */
 function finding(make) {
   let coming;
   return (act, otherwise = () => notice("warn", t("no-connection-words"))) => {
-    coming ??= import("./finder.js").then(make);
+    coming ??= withTexts(import("./finder.js")).then(make);
     return coming.then(act, () => {
       coming = undefined;
       otherwise();
@@ -119,9 +137,9 @@ function bindBest(form, find) {
 
 /** What may be said of a choice comes with the first choice; if it does not, with the next. */
 let hints;
-function hint(hall, neighbours, choice, find) {
-  hints ??= import("./hints.js").then(
-    ({ Hints }) => new Hints(part("hints"), hall, neighbours, choice, () => find((finder) => finder.together())).show(),
+function hint(hall, choice, find) {
+  hints ??= withTexts(import("./hints.js")).then(
+    ({ Hints }) => new Hints(part("hints"), part("chosen-seats"), hall, choice, () => find((finder) => finder.together())).show(),
     () => (hints = undefined),
   );
 }
@@ -191,7 +209,7 @@ function bindTools(chart, hall, sight) {
 }
 
 /** Follows the stream; lets go, with words, of chosen seats that somebody else took. */
-function watch(hall, neighbours, choice, basket, find) {
+function watch(hall, choice, basket, find) {
   hall.onChange((seats, areas) => {
     root.dataset.seq = hall.seq;
     if (seats.some((seat) => hall.isFree(seat)) || hall.areas.some((area) => area.free > 0)) root.querySelector("#best")?.removeAttribute("hidden");
@@ -199,7 +217,7 @@ function watch(hall, neighbours, choice, basket, find) {
     if (basket.isBusy) return;
     const lost = choice.dropTaken(seats);
     if (lost.length > 0) {
-      notice("warn", t("just-taken", { count: lost.length, places: neighbours.places(lost) }), nearest(find, lost));
+      nameSeats(hall, lost).then((places) => notice("warn", t("just-taken", { count: lost.length, places }), nearest(find, lost)));
     }
     for (const area of choice.dropFull(areas)) notice("warn", t("area-shrank", { area: area.name, count: area.free }));
   });
@@ -254,7 +272,7 @@ function nearest(find, lost) {
 }
 
 /** Holds what is chosen and goes on to pay; or says why not. */
-async function hold(hall, neighbours, choice, basket, find) {
+async function hold(hall, choice, basket, find) {
   basket.busy(true);
   const step = document.querySelector("[name=selection]")?.form;
   if (step) {
@@ -278,7 +296,7 @@ async function hold(hall, neighbours, choice, basket, find) {
     const gone = [...new Set([...lost, ...seats])];
     if (gone.length > 0) {
       const rest = choice.quantity() > 0 ? t("continue-with-rest") : t("choose-others");
-      notice("warn", `${t("taken-before-hold", { count: gone.length, places: neighbours.places(gone) })} ${rest}`, nearest(find, gone));
+      notice("warn", `${t("taken-before-hold", { count: gone.length, places: await nameSeats(hall, gone) })} ${rest}`, nearest(find, gone));
     } else {
       notice("bad", `${error.title}. ${error.message}`);
     }

@@ -141,7 +141,9 @@ fn build_translation_modules(by_name: &BTreeMap<String, Asset>) -> Vec<(String, 
             .chain(&BOX_OFFICE_DIRS)
             .any(|own| name.starts_with(own))
     });
-    let seats = all(&|name| name.starts_with(SEAT_MAP_DIR));
+    let seat_page = transitive_imports(by_name, "seat-map/page.js");
+    let seats = all(&|name| name.starts_with(SEAT_MAP_DIR) && seat_page.contains(&name));
+    let choosing = all(&|name| name.starts_with(SEAT_MAP_DIR) && !seat_page.contains(&name));
     let editor = all(&|name| name.starts_with(EDITOR_DIR));
     let [hall, kills] =
         ["editor/page.js", "editor/kills-page.js"].map(|entry| read(transitive_imports(by_name, entry)));
@@ -152,6 +154,8 @@ fn build_translation_modules(by_name: &BTreeMap<String, Asset>) -> Vec<(String, 
         let parts = parts.chain([("door-", of_door)]);
         let [_everywhere, (_part, of_office)] = page_translation_modules(*language, &everywhere, &office);
         let parts = parts.chain([("office-", of_office)]);
+        let [_everywhere, (_part, of_choosing)] = page_translation_modules(*language, &everywhere, &choosing);
+        let parts = parts.chain([("choosing-", of_choosing)]);
         let tag = language.tag();
         parts.map(|(part, module)| (format!("texts/{part}{tag}.js"), module)).collect::<Vec<_>>()
     };
@@ -426,6 +430,16 @@ mod tests {
             assert_eq!(named.iter().filter(|named| **named == name).count(), 1, "{name} in {named:?}");
         }
         assert!(modules_to_preload("no-such.js").is_empty());
+    }
+
+    #[test]
+    fn the_seat_finder_and_its_texts_load_on_demand() {
+        let named = modules_to_preload("seat-map/page.js");
+        for name in ["seat-map/finder.js", "seat-map/proposal.js", "seat-map/neighbours.js"] {
+            assert!(!named.contains(&name) && OWN.assets.by_name.contains_key(name), "{name} in {named:?}");
+        }
+        assert!(!OWN.assets.by_name["texts/seats-en.js"].text().contains("best-for-you"));
+        assert!(OWN.assets.by_name["texts/choosing-en.js"].text().contains("best-for-you"));
     }
 
     #[test]
