@@ -243,6 +243,64 @@ test("on a phone, prices come first, the best seats are shown, and one button co
   await context.close();
 });
 
+const ACCESSIBLE = {
+  sections: [
+    { key: "s", name: "Stalls", price_category: "a", blocks: [{ rows: "A-B", seats: 4, at: [0, 0], accessible: [{ rows: "A", seats: "1" }], companion: [{ rows: "A", seats: "2" }] }] },
+    { key: "c", name: "Circle", price_category: "b", blocks: [{ rows: "E", seats: 8, at: [0, 5] }] },
+  ],
+};
+
+test("unpriced seats are unavailable, and a party that cannot sit together is offered the waiting list", async () => {
+  const waited = await organizer("POST", "/v1/events", { kind: "theatre", title: "A very long title, ".repeat(8), waitlist_offers: true });
+  const performance = await onSale("Closed circle", ACCESSIBLE, undefined, { event_id: waited.id, prices: [{ category: "a", amount: 6200 }] });
+  const { page, wrong, context } = await newPerson(browser, node.url, { viewport: { width: 1366, height: 768 } });
+  const find = async (quantity) => {
+    await page.getByTestId("best-available").getByLabel("Tickets").fill(String(quantity));
+    await page.getByRole("button", { name: "Find the best seats" }).click();
+  };
+  await openSeats(page, performance);
+  assert.deepEqual(await page.getByTestId("seat-list").locator("summary .small").allInnerTexts(), ["6 left · 1 wheelchair space", "not sold online"]);
+  assert.equal(await (await seatBox(page, "Circle", "E", 1)).isDisabled(), true);
+
+  await find(5);
+  await page.getByTestId("proposal").getByRole("link", { name: "Join the waiting list" }).waitFor();
+  await find(7);
+  await page.getByTestId("notices").getByRole("link", { name: "Join the waiting list" }).click();
+  assert.equal(await page.getByLabel("Number of people").inputValue(), "7");
+
+  // The long title, the notice about the code and the form all leave the whole map on the first screen.
+  await openSeats(page, `${performance}?party=7&code=WRONG`);
+  await page.getByTestId("code-rejected").waitFor();
+  const { y, height } = await page.getByTestId("seat-map-canvas").boundingBox();
+  assert.ok(y + height <= 768 && height > 300, `${y} + ${height}`);
+  await (await seatBox(page, "Stalls", "B", 1)).check();
+  assert.ok((await page.getByTestId("basket").boundingBox()).y < (await page.getByTestId("waitlist").boundingBox()).y, "a filled basket comes first");
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
+
+test("the map asks before it takes a companion seat without its wheelchair space", async () => {
+  const performance = await onSale("Companions", ACCESSIBLE);
+  const { page, wrong, context } = await newPerson(browser, node.url);
+  await openSeats(page, performance);
+  const question = page.getByTestId("companion-question");
+  const [space, companion] = [await seatBox(page, "Stalls", "A", 1), await seatBox(page, "Stalls", "A", 2)];
+  await companion.click();
+  await question.getByText("Stalls, row A, seat 2").waitFor();
+  await question.getByRole("button", { name: "Choose another seat" }).click();
+  assert.equal(await companion.isChecked(), false);
+
+  await space.check();
+  await companion.check();
+  assert.deepEqual(await page.getByTestId("basket-seat").locator("b").allInnerTexts(), ["wheelchair space", "companion seat"]);
+  await space.uncheck();
+  await page.getByTestId("basket-continue").click();
+  await page.getByTestId("companion-confirm").click();
+  await page.waitForURL("**/checkout/**");
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
+
 test("a hall of one price and clear views offers no filter", async () => {
   const { performance } = await putOnSale(organizer);
   const { page, context } = await newPerson(browser, node.url);

@@ -58,7 +58,8 @@ export class Basket {
     const category = hall.category[seat];
     const row = hall.row(seat);
     const place = hall.place(seat);
-    const kind = [hall.categories[category].name, hall.particular(seat)].filter(Boolean).join(" · ");
+    const particular = hall.particular(seat);
+    const kind = make("div", { class: "kind" }, hall.categories[category].name, ...(particular ? [" · ", make("b", {}, particular)] : []));
     const concessions = hall.concessionsOf(category);
     const price = make("span", { class: "money strong" });
     const select = concessions.length > 1 && make(
@@ -69,7 +70,7 @@ export class Basket {
     const element = make(
       "li",
       { class: "basket-seat", "data-testid": "basket-seat", "data-seat-id": hall.ids[seat] },
-      make("div", {}, make("div", { class: "place" }, hall.say("seat-place-short", row, { seat: hall.numbers[seat] })), make("div", { class: "kind" }, kind)),
+      make("div", {}, make("div", { class: "place" }, hall.say("seat-place-short", row, { seat: hall.numbers[seat] })), kind),
       price,
       select || make("span", { class: "kind" }, concessionName(concessions[0] ?? "")),
       make("button", { type: "button", class: "link-button remove", "aria-label": t("remove-place", { place }), onclick: () => choice.toggle(seat) }, t("remove")),
@@ -80,7 +81,7 @@ export class Basket {
 
   #makeSteppers() {
     const { hall, choice } = this;
-    for (const area of hall.areas) {
+    for (const area of hall.areas.filter(({ category }) => !hall.closed.has(category))) {
       const free = make("span", { class: "soft small" });
       const line = make("li", { class: "area-line", id: `area-${area.index}`, "data-testid": "area", "data-area-id": area.id }, make("div", { class: "row-between" }, make("span", { class: "strong" }, area.name), free));
       for (const concession of hall.concessionsOf(area.category)) {

@@ -50,7 +50,6 @@ export class Choice {
     }
     if (this.hall.status[seat] !== FREE) return t("not-for-sale", { place: this.hall.place(seat) });
     const [concession] = this.hall.concessionsOf(this.hall.category[seat]);
-    if (concession === undefined) return t("place-not-sold-online", { place: this.hall.place(seat) });
     if (this.seats.size >= this.limit) return this.#limitWords();
     this.places.clear();
     this.seats.set(seat, concession);

@@ -37,10 +37,11 @@ export class Filter {
     return price !== undefined && price >= this.least && price <= this.most;
   }
 
-  /** How many free seats are looked for. */
+  /** How many free seats are looked for. Wheelchair spaces and companion seats count only if they are asked for. */
   count() {
+    const { hall, onlyAccessible } = this;
     let count = 0;
-    for (let seat = 0; seat < this.hall.length; seat++) if (this.hall.isFree(seat) && this.fits(seat)) count += 1;
+    for (let seat = 0; seat < hall.length; seat++) if ((onlyAccessible ? hall.isFree(seat) : hall.isVacant(seat)) && this.fits(seat)) count += 1;
     return count;
   }
 

@@ -5,9 +5,10 @@ import { t } from "../texts.js";
 import { money } from "../words.js";
 import { Neighbours } from "./neighbours.js";
 import { middle, propose, proposeApart } from "./proposal.js";
+import { waitlistLinks } from "./waitlist.js";
 
 export class Finder {
-  /** @param on.tell shows a notice, on.say announces a text, on.chart is the map, on.proposal is the element below it */
+  /** @param on.tell shows a notice, on.say announces a text, on.chart is the map, on.proposal is the element below it, on.waitlist the page's data */
   constructor(hall, choice, filter, on) {
     Object.assign(this, { hall, neighbours: new Neighbours(hall), choice, filter, on });
     // A proposal speaks of what is chosen: it goes when that changes.
@@ -34,16 +35,28 @@ export class Finder {
     let seats = propose(hall, neighbours, wish);
     const areTogether = seats.length > 0;
     if (!areTogether) seats = proposeApart(hall, neighbours, wish);
+    const waitlist = areTogether ? [] : this.#waitlist(quantity, wish.accessible, category);
     if (seats.length === 0) {
       const more = this.refused.length > 0 ? t("none-like-these") : t("ask-for-fewer");
-      return this.on.tell("warn", `${t("no-seats-found", { count: quantity })} ${more}`);
+      return this.on.tell("warn", `${t("none-together", { seats: quantity })} ${more}`, ...waitlist);
     }
     this.choice.replace(seats, seats.map(() => concession));
-    this.#offer(seats, areTogether);
+    this.#offer(seats, areTogether, waitlist);
     this.#show(seats);
   }
 
-  #offer(seats, areTogether) {
+  /**
+   * @param {number} quantity
+   * @param {boolean} accessible
+   * @param {number} [category] by default the one that is selected in the legend
+   */
+  #waitlist(quantity, accessible, category) {
+    const { categories } = this.filter;
+    const selected = categories.size === 1 ? [...categories][0] : undefined;
+    return waitlistLinks(this.on.waitlist, this.hall, { quantity, accessible, category: category ?? selected });
+  }
+
+  #offer(seats, areTogether, waitlist) {
     const told = { places: this.neighbours.places(seats), total: money(this.choice.total(), this.hall.currency) };
     const words = areTogether ? t("best-for-you", told) : t("not-side-by-side", told);
     const another = () => {
@@ -52,7 +65,7 @@ export class Finder {
     };
     const { proposal, say } = this.on;
     const button = make("button", { type: "button", class: "button quiet compact", onclick: another, "data-testid": "proposal-other" }, t("show-others"));
-    proposal.replaceChildren(make("p", {}, words), button);
+    proposal.replaceChildren(make("p", {}, words), make("div", { class: "row" }, button, ...waitlist));
     proposal.hidden = false;
     proposal.scrollIntoView({ block: "nearest" });
     // The form scrolls out of view, so the focus follows. This also closes a phone's keyboard.
@@ -74,7 +87,10 @@ export class Finder {
     const fits = (seat) => concessions.every((concession) => hall.price(hall.category[seat], concession) !== undefined);
     const near = { x: hall.x[first], y: hall.y[first] };
     const seats = propose(hall, neighbours, { quantity: choice.seats.size, fits, near });
-    if (seats.length === 0) return this.on.tell("warn", t("none-together", { seats: choice.seats.size }));
+    if (seats.length === 0) {
+      const accessible = [...choice.seats.keys()].some((seat) => hall.isAccessible(seat));
+      return this.on.tell("warn", t("none-together", { seats: choice.seats.size }), ...this.#waitlist(choice.seats.size, accessible));
+    }
     choice.replace(seats, concessions);
     this.#show(seats);
     this.on.say(t("places-selected", { places: this.neighbours.places(seats) }));
@@ -89,7 +105,10 @@ export class Finder {
     const fits = (seat) => !chosen.has(seat) && hall.price(hall.category[seat], concession) !== undefined;
     let seats = propose(hall, neighbours, { quantity: lost.length, fits, near: { x, y }, beside: chosen });
     if (seats.length === 0) seats = proposeApart(hall, neighbours, { quantity: lost.length, fits, near: { x, y }, beside: chosen });
-    if (seats.length === 0) return this.on.tell("warn", t("nothing-like-it"));
+    if (seats.length === 0) {
+      const party = [...chosen, ...lost];
+      return this.on.tell("warn", t("nothing-like-it"), ...this.#waitlist(party.length, party.some((seat) => hall.isAccessible(seat))));
+    }
     for (const seat of seats) choice.toggle(seat);
     this.#show([...choice.seats.keys()]);
     this.on.say(t("places-selected", { places: this.neighbours.places(seats) }));

@@ -38,6 +38,15 @@ export class Hall {
     this.sectionNames = answer.sections.map((section) => section.name);
     this.areas = answer.areas.map((area) => ({ ...area, index: indexOf(area.id), category: categoryOf.get(area.price_category) ?? 0 }));
     this.listeners = new Set();
+    /** The categories that `closeUnpriced` has closed. */
+    this.closed = new Set();
+  }
+
+  /** Makes the seats and areas without a price unavailable, whatever the stream reports. Staff maps keep showing them. */
+  closeUnpriced() {
+    this.closed = new Set([...this.categories.keys()].filter((category) => this.usualPrice(category) === undefined));
+    if (this.closed.size === 0) return;
+    this.change(this.seq, Array.from(this.status, (code, seat) => [seat, WORDS[code][0]]), this.areas.map(({ index, free }) => [index, free]));
   }
 
   #readSeats(seats, categoryOf) {
@@ -66,10 +75,11 @@ export class Hall {
       if (!rowOf.has(rowKey)) {
         rowOf.set(rowKey, this.rows.length);
         this.sections[section].rows.push(this.rows.length);
-        this.rows.push({ section, label: seat.row, seats: [] });
+        this.rows.push({ section, label: seat.row, seats: [], special: [] });
       }
       const row = rowOf.get(rowKey);
       this.rows[row].seats.push(index);
+      if (seat.accessible || seat.companion) this.rows[row].special.push(index);
       this.sections[section].seats++;
       this.ids[index] = seat.id;
       this.numbers[index] = seat.number;
@@ -185,13 +195,6 @@ export class Hall {
     return 10 ** digitsOf(this.currency);
   }
 
-  /** The lowest price of a section's seats, in minor units; undefined if none is sold. */
-  leastPrice(section) {
-    const categories = new Set(section.rows.flatMap((row) => this.rows[row].seats.map((seat) => this.category[seat])));
-    const prices = [...categories].flatMap((category) => this.concessionsOf(category).map((concession) => this.price(category, concession)));
-    return prices.length > 0 ? Math.min(...prices) : undefined;
-  }
-
   /** Calls `listener(seats, areas)` with the indices of what changed. */
   onChange(listener) {
     this.listeners.add(listener);
@@ -202,7 +205,7 @@ export class Hall {
     this.seq = seq;
     const changedSeats = [];
     for (const [seat, letter] of seats) {
-      const status = LETTERS[letter];
+      const status = this.closed.has(this.category[seat]) ? KILLED : LETTERS[letter];
       if (seat < this.length && status !== undefined && this.status[seat] !== status) {
         if (this.status[seat] === FREE) this.#count(seat, -1);
         else if (status === FREE) this.#count(seat, 1);
@@ -211,8 +214,9 @@ export class Hall {
       }
     }
     const changedAreas = [];
-    for (const [index, free] of areas) {
+    for (const [index, reported] of areas) {
       const area = this.areas.find((area) => area.index === index);
+      const free = this.closed.has(area?.category) ? 0 : reported;
       if (area && area.free !== free) {
         area.free = free;
         changedAreas.push(index);

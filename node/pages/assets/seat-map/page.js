@@ -11,10 +11,12 @@ import { Choice } from "./choice.js";
 import { follow, loadSeats } from "./documents.js";
 import { bindFilter, bindLegend, Filter } from "./filter.js";
 import { FREE, Hall } from "./hall.js";
-import { SeatList } from "./seat-list.js";
+import { describeLeft, SeatList } from "./seat-list.js";
 
 /** Shorter interruptions of the stream are not reported. */
 const MISSED_MS = 4_000;
+/** A companion seat belongs to a wheelchair space within this many map units: three seats, with some slack. */
+const COMPANION_REACH = 350;
 const STATE_TEXTS = { live: "live", waiting: "reconnecting", reset: "map-changed" };
 
 const root = document.querySelector("[data-testid=seat-page]");
@@ -44,6 +46,7 @@ async function start() {
     const [seats, { offer, series }] = [await loadSeats(`${api}/seats`), root.dataset];
     await nextTask();
     hall = offer ? (await import("./offer.js")).hallWithCode(seats, JSON.parse(offer)) : new Hall(seats);
+    hall.closeUnpriced();
     if (series) await (await import("./offer.js")).restrictToSeries(hall, series.split(" "));
   } catch (error) {
     failed(error);
@@ -53,7 +56,8 @@ async function start() {
   const choice = new Choice(hall, Number(root.dataset.ticketLimit) || 100);
   const filter = new Filter(hall);
   const basket = new Basket(root, hall, choice, (words) => notice("warn", words));
-  const pick = picker(hall, choice);
+  const confirmCompanions = companionQuestion(part("companion-question"), hall, choice);
+  const pick = picker(hall, choice, confirmCompanions);
   await nextTask();
   const chart = new Chart(root.querySelector(".map-frame"), hall, describer(hall, choice, (seat) => chart.picture.own.has(seat)), (seat) => filter.fits(seat), {
     pick,
@@ -69,8 +73,9 @@ async function start() {
   let loaded;
   /** The sketch is drawn by a module that is loaded when somebody looks at a seat first. */
   const sight = () => (loaded ??= withTexts(import("./sight.js")).then(({ Sight }) => new Sight(part("sight"), hall, chart.grid)));
-  const find = finding(({ Finder }) => new Finder(hall, choice, filter, { tell: notice, chart, proposal: part("proposal"), say }));
-  const go = () => hold(hall, choice, basket, find);
+  const find = finding(({ Finder }) => new Finder(hall, choice, filter, { tell: notice, chart, proposal: part("proposal"), say, waitlist: root.dataset }));
+  // The wheelchair space may have left the selection since its companion seat was picked.
+  const go = () => confirmCompanions([...choice.seats.keys()], () => hold(hall, choice, basket, find));
   choice.onChange(() => chart.choose(choice.seats.keys()));
   filter.onChange(() => chart.filterChanged());
   await nextTask();
@@ -170,32 +175,64 @@ function describer(hall, choice, isOwn) {
     const [first] = hall.concessionsOf(category);
     const concession = choice.seats.get(seat) ?? first;
     const isTaken = !hall.isFree(seat) && !choice.seats.has(seat);
-    const price = isTaken ? "" : concession === undefined ? t("seat-not-sold-online") : `${hall.categories[category].name}, ${money(hall.price(category, concession), hall.currency)}`;
-    const state = choice.seats.has(seat) ? t("seat-selected") : !isTaken ? "" : isOwn(seat) ? t("seat-is-own") : t("seat-taken");
+    const price = isTaken ? "" : `${hall.categories[category].name}, ${money(hall.price(category, concession), hall.currency)}`;
+    const unavailable = isOwn(seat) ? t("seat-is-own") : first === undefined ? t("seat-not-sold-online") : t("seat-taken");
+    const state = choice.seats.has(seat) ? t("seat-selected") : isTaken ? unavailable : "";
     const row = hall.row(seat);
     return [hall.say("seat-name", row, { seat: hall.numbers[seat] }), hall.sections[row.section].name, price, hall.particular(seat), state].filter(Boolean);
   };
   const section = (seat) => {
-    const index = hall.row(seat).section;
-    const free = hall.freeOfSection[index];
-    const least = hall.leastPrice(hall.sections[index]);
-    const price = free > 0 && least !== undefined ? t("from-amount", { price: money(least, hall.currency) }) : "";
-    return [hall.sections[index].name, free > 0 ? t("seats-free", { count: free }) : t("section-sold-out"), price].filter(Boolean);
+    const { name, rows } = hall.section(seat);
+    const left = rows.flatMap((row) => hall.rows[row].seats).filter((seat) => hall.isVacant(seat));
+    const prices = [...new Set(left.map((seat) => hall.category[seat]))].map((category) => hall.usualPrice(category));
+    const price = prices.length > 0 ? t("from-amount", { price: money(Math.min(...prices), hall.currency) }) : "";
+    return [name, describeLeft(hall, rows), price].filter(Boolean);
   };
   return { seat, section };
 }
 
 /** Chooses a seat or lets it go, and says so. */
-function picker(hall, choice) {
-  return (seat) => {
-    // The tip shows that it is taken; there is nothing to explain.
-    if (!hall.isFree(seat) && !choice.seats.has(seat)) return say(t("is-taken", { place: hall.place(seat) }));
+function picker(hall, choice, confirmCompanions) {
+  const toggle = (seat) => {
     const why = choice.toggle(seat);
     if (why) notice("warn", why);
     else {
       const told = { place: hall.place(seat), tickets: tickets(choice.quantity()), total: money(choice.total(), hall.currency) };
       say(choice.seats.has(seat) ? t("now-selected", told) : t("now-removed", told));
     }
+  };
+  return (seat) => {
+    if (choice.seats.has(seat)) return toggle(seat);
+    if (hall.isFree(seat)) return confirmCompanions([seat], () => toggle(seat));
+    // The tip shows that it is taken; there is nothing to explain.
+    say(t(hall.closed.has(hall.category[seat]) ? "place-not-sold-online" : "is-taken", { place: hall.place(seat) }));
+  };
+}
+
+/**
+ * Returns a function that runs `proceed`, but asks first if one of `seats` is a companion seat without a chosen wheelchair
+ * space near it. It asks once per seat, and never refuses, because the wheelchair user may have booked already.
+ * @param {HTMLDialogElement | null} dialog missing in a hall without companion seats
+ * @param {Hall} hall
+ * @param {Choice} choice
+ * @returns {(seats: number[], proceed: () => void) => void}
+ */
+function companionQuestion(dialog, hall, choice) {
+  const confirmed = new Set();
+  const hasSpace = (seat) => [...choice.seats.keys()].some((other) =>
+    hall.isAccessible(other) && Math.hypot(hall.x[other] - hall.x[seat], hall.y[other] - hall.y[seat]) <= COMPANION_REACH);
+  // The tap that opens the dialog must not also click one of its buttons.
+  root.querySelector("canvas").addEventListener("touchend", (event) => dialog?.open && event.preventDefault());
+  return (seats, proceed) => {
+    const alone = seats.filter((seat) => hall.isCompanion(seat) && !confirmed.has(seat) && !hasSpace(seat));
+    if (alone.length === 0) return proceed();
+    part("companion-seats").textContent = list(alone.map((seat) => hall.place(seat)));
+    part("companion-confirm").onclick = () => {
+      dialog.close();
+      for (const seat of alone) confirmed.add(seat);
+      proceed();
+    };
+    dialog.showModal();
   };
 }
 
@@ -309,5 +346,15 @@ function taken(error, hall, chosen) {
   return chosen.filter((seat) => named.has(hall.ids[seat]) || named.has(String(seat)) || hall.status[seat] !== FREE);
 }
 
+/** Tells the style sheet where the map begins, so that it ends on the first screen below any title and notices. */
+function trackMapTop() {
+  const frame = root.querySelector(".map-frame");
+  const measure = () => frame.style.setProperty("--map-top", `${frame.getBoundingClientRect().top + scrollY}px`);
+  // Resizing the map inside the observer's callback would be reported as a loop.
+  new ResizeObserver(() => requestAnimationFrame(measure)).observe(document.body);
+  measure();
+}
+
+trackMapTop();
 await learn("seats-");
 start();

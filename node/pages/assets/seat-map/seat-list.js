@@ -12,6 +12,25 @@ import { money } from "../words.js";
 /** So long after the last letter the list is searched. */
 const PAUSE_MS = 150;
 
+/**
+ * Says how many seats are left in some rows, with wheelchair spaces apart. Companion seats are named only if nothing else is left.
+ * @param {import("./hall.js").Hall} hall
+ * @param {number[]} rows
+ * @param {(seat: number) => boolean} [fits] restricts the count to some seats
+ * @returns {string}
+ */
+export function describeLeft(hall, rows, fits) {
+  const isLeft = (seat) => hall.isFree(seat) && (!fits || fits(seat));
+  const all = rows.reduce((sum, row) => sum + (fits ? hall.rows[row].seats.filter(isLeft).length : hall.freeOfRow[row]), 0);
+  const special = rows.flatMap((row) => hall.rows[row].special).filter(isLeft);
+  const spaces = special.filter((seat) => hall.isAccessible(seat)).length;
+  const parts = [all > special.length && t("free-count", { count: all - special.length }), spaces > 0 && t("wheelchair-spaces-free", { count: spaces })];
+  if (parts.some(Boolean)) return parts.filter(Boolean).join(" · ");
+  if (all > 0) return t("companion-seats-free", { count: all });
+  const isClosed = rows.every((row) => hall.rows[row].seats.every((seat) => hall.closed.has(hall.category[seat])));
+  return isClosed ? t("seat-not-sold-online") : t("none-free");
+}
+
 export class SeatList {
   /** @param search the field for a section or row; there is none in a hall without seats */
   constructor(root, search, hall, choice, filter, pick) {
@@ -60,20 +79,12 @@ export class SeatList {
     const entry = {
       details, children: [],
       show: () => {
-        const free = rows.reduce((sum, row) => sum + this.#freeOf(row), 0);
-        tally.textContent = free === 0 ? t("none-free") : t("free-count", { count: free });
-        return free;
+        tally.textContent = describeLeft(this.hall, rows, this.filter.isOn() ? (seat) => this.filter.fits(seat) : undefined);
       },
     };
     this.entries.push(entry);
     details.addEventListener("toggle", () => details.open && !content.hasChildNodes() && fill());
     return entry;
-  }
-
-  /** How many free seats of a row are looked for. */
-  #freeOf(row) {
-    const { hall, filter } = this;
-    return filter.isOn() ? hall.rows[row].seats.filter((seat) => hall.isFree(seat) && filter.fits(seat)).length : hall.freeOfRow[row];
   }
 
   /** Shows what fits: sections by name, or by a row of that label; then only these rows. */
@@ -86,7 +97,7 @@ export class SeatList {
       if (!entry.section) continue;
       const isNamed = asked === "" || has(entry.section.name);
       const rows = entry.section.rows.filter((row) => isNamed || is(this.hall.rows[row]));
-      const isShown = (row) => rows.includes(row) && (!this.filter.isOn() || this.#freeOf(row) > 0);
+      const isShown = (row) => rows.includes(row) && (!this.filter.isOn() || this.hall.rows[row].seats.some((seat) => this.hall.isFree(seat) && this.filter.fits(seat)));
       const shown = entry.section.rows.filter(isShown);
       entry.details.hidden = shown.length === 0;
       isSomething ||= shown.length > 0;
@@ -130,6 +141,6 @@ export class SeatList {
     made.label.hidden = !isChosen && filter.isOn() && !(isFree && filter.fits(seat));
     const [concession] = hall.concessionsOf(hall.category[seat]);
     const price = concession === undefined ? t("seat-not-sold-online") : money(hall.price(hall.category[seat], choice.seats.get(seat) ?? concession), hall.currency);
-    made.words.textContent = [t("seat-number", { seat: hall.numbers[seat] }), isFree ? price : t("seat-taken"), hall.particular(seat)].filter(Boolean).join(", ");
+    made.words.textContent = [t("seat-number", { seat: hall.numbers[seat] }), isFree || concession === undefined ? price : t("seat-taken"), hall.particular(seat)].filter(Boolean).join(", ");
   }
 }

@@ -68,6 +68,11 @@ impl LinkedCode {
         presale.unwrap_or(performance.schedule.on_sale_from_ms)
     }
 
+    /// Returns the indices of the hidden ticket types that this visitor can buy.
+    pub(super) fn unlocked_concessions(&self) -> &[u8] {
+        self.access.as_ref().map_or(&[], |access| &access.unlocked_concessions)
+    }
+
     pub(super) fn has_held_back_seats(&self) -> bool {
         self.access.as_ref().is_some_and(|access| !access.held_back_seats.is_empty())
     }

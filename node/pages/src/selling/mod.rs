@@ -30,6 +30,7 @@ pub(crate) mod gift_card_shop;
 pub mod legal;
 pub(crate) mod order_summary;
 pub(crate) mod packages;
+mod party_form;
 mod payment_notices;
 pub(crate) mod payment_options;
 pub(crate) mod performance_text;

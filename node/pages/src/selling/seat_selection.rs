@@ -25,16 +25,16 @@ use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
-use crate::catalog::sale_state::SaleState;
+use crate::catalog::sale_state::{SaleState, availability_note};
 use crate::selling::code_link::{CodeLinkView, LinkedCode, offer_json};
 use crate::selling::exchange::{ExchangeSeats, FormPairs, find_field};
 use crate::selling::packages::seats::PackageSeats;
+use crate::selling::party_form::{PartyForm, party_size_max};
 use crate::selling::payment_options::{describe_surcharge, payment_notice};
 use crate::selling::ticket_form::{
-    TicketForm, code_query, concession_index, parse_quantity, parse_tickets, tickets_per_hold,
+    TicketForm, area_counts, code_query, concession_index, parse_quantity, parse_tickets, tickets_per_hold,
 };
 use crate::selling::waiting_room::redirect_to_queue;
-use crate::selling::waitlist::party_form_limit;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -65,8 +65,10 @@ struct PerformancePage {
     has_waiting_room: bool,
     /// Whether the visitor has just joined the waitlist. `None` if no waitlist is offered.
     returns: Option<bool>,
-    /// The largest party that can join the waitlist for offers. `None` if that form is not shown.
+    /// The largest party that can join the waitlist for offers. `None` if the list takes no parties.
     party_max: Option<u32>,
+    /// The values of that list's form. `None` if the form is not shown.
+    party: Option<PartyForm>,
     /// Whether the venue's box office is selling offline. The map then shows the last known state.
     is_box_office_only: bool,
     payment_notice: Option<String>,
@@ -78,9 +80,10 @@ struct PerformancePage {
     /// Replaces the map if the hall has no seats.
     tickets: Option<TicketForm>,
     has_areas: bool,
-    /// Hides the best-available form until a seat is released.
-    is_sold_out: bool,
+    /// Set if this visitor can buy nothing, except possibly wheelchair spaces.
+    shortage: Option<Shortage>,
     has_accessible: bool,
+    has_companion: bool,
     has_restricted: bool,
     /// Maximum number of tickets that can be selected.
     limit: u32,
@@ -89,6 +92,32 @@ struct PerformancePage {
     concessions: Vec<SelectOption>,
     /// Idempotency key of the form.
     request: String,
+}
+
+impl PerformancePage {
+    /// Shows the form of the waitlist for offers with these values, if the list takes parties.
+    fn offer_waitlist(&mut self, party: Option<PartyForm>) {
+        if let Some((max, party)) = self.party_max.zip(party) {
+            self.party = Some(PartyForm { quantity: party.quantity.min(max).max(1), ..party });
+        }
+    }
+
+    /// Hides the best-available form until a seat is released.
+    fn has_nothing_left(&self) -> bool {
+        self.shortage.as_ref().is_some_and(|shortage| !shortage.has_wheelchair_spaces)
+    }
+
+    fn is_sold_out(&self) -> bool {
+        self.shortage.as_ref().is_some_and(|shortage| !shortage.needs_code)
+    }
+}
+
+/// The reason why a performance that is on sale has no tickets for the visitor.
+struct Shortage {
+    title: String,
+    has_wheelchair_spaces: bool,
+    /// Seats are free, but every price needs a promo code.
+    needs_code: bool,
 }
 
 /// The reason tickets are not on sale.
@@ -146,10 +175,14 @@ pub(crate) async fn show_seat_map(
         needs_pass,
         &LinkedCode::look_up(&page_context, address, id, &code),
     )?;
-    if let Some((tickets, query)) = page.tickets.as_mut().zip(uri.query()) {
-        tickets.restore(&form_urlencoded::parse(query.as_bytes()).into_owned().collect::<FormPairs>());
+    let query: FormPairs =
+        form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes()).into_owned().collect();
+    if let Some(tickets) = &mut page.tickets {
+        tickets.restore(&query);
     }
-    let is_counted = page.closed.is_none() && returns.is_none();
+    let party = PartyForm::from_link(&query);
+    let is_counted = page.closed.is_none() && returns.is_none() && party.is_none();
+    page.offer_waitlist(party);
     let returns = page.returns.map(|_no| returns.is_some());
     let mut response = page_context.render(&PerformancePage { returns, ..page })?;
     if is_counted {
@@ -174,7 +207,7 @@ pub(crate) async fn join_waitlist(
 ) -> Result<Response, Problem> {
     match use_cases::request_notification(&page_context.context(), id, posted.form.email.as_deref()).await {
         Ok(()) => Ok(redirect_to(&format!("/performances/{id}?returns=asked"))),
-        Err(problem) => show_rejected_form(&page_context, id, problem),
+        Err(problem) => show_rejected_form(&page_context, id, problem, None),
     }
 }
 
@@ -183,9 +216,12 @@ pub(super) fn show_rejected_form(
     page_context: &PageContext,
     id: PerformanceId,
     problem: Problem,
+    party: Option<PartyForm>,
 ) -> Result<Response, Problem> {
     page_context.reject(problem, |problem| {
-        build_page(page_context, id, Some(&problem), false, &LinkedCode::default())
+        let mut page = build_page(page_context, id, Some(&problem), false, &LinkedCode::default())?;
+        page.offer_waitlist(party);
+        Ok(page)
     })
 }
 
@@ -202,6 +238,7 @@ pub(super) fn show_exchange_seats(
         closed: None,
         returns: None,
         party_max: None,
+        party: None,
         order_fees: None,
         limit: seats.count as u32,
         action: seats.action.clone(),
@@ -236,12 +273,18 @@ pub(crate) fn show_package_seats(
         closed: None,
         returns: None,
         party_max: None,
+        party: None,
         price_notice: String::new(),
-        legend: build_price_legend(texts, &hall, table),
         places: best_available_options(texts, &hall, table),
         concessions: table.concessions.iter().map(option).collect(),
         ..build_page(page_context, details.performance.id, problem, false, &LinkedCode::default())?
     };
+    let public = std::mem::replace(&mut page.legend, build_price_legend(texts, &hall, table));
+    // A package can sell categories that have no price for single tickets.
+    let is_public = |entry: &LegendEntry| public.iter().any(|other| other.key == entry.key);
+    if !page.legend.iter().all(is_public) {
+        page.shortage = None;
+    }
     page.link.offer = offer_json(&hall, table, &Vec::from_iter(&table.concessions), &[]);
     if let Some(tickets) = &mut page.tickets {
         *tickets = TicketForm {
@@ -313,8 +356,9 @@ fn build_page(
         .filter(|_notice| !is_open_to_code);
     let is_soon = state == SaleState::NotYet && now_ms < on_sale_from_ms;
     let is_box_office_only = closed.is_none() && page_context.app.is_box_office_only(id.partition());
-    let is_sold_out =
-        closed.is_none() && !code.has_held_back_seats() && !selling.sold_out_performances([id])?.is_empty();
+    let shortage =
+        find_shortage(page_context, &details.performance, code).filter(|_shortage| closed.is_none());
+    let is_sold_out = shortage.as_ref().is_some_and(|shortage| !shortage.needs_code);
     // Held seats that are not paid for go to the visitors in the room, so it stays open without free seats.
     let rooms = &page_context.app.replica.context().spread.rooms;
     let has_held_seats = rooms.cached(id).is_some_and(|room| room.sale.held_seats > 0);
@@ -323,7 +367,7 @@ fn build_page(
     let is_presale = (on_sale_from_ms..schedule.on_sale_from_ms).contains(&now_ms);
     let has_waiting_room = needs_pass && !is_presale && (is_soon || is_selling);
     let is_awaited = is_soon || is_box_office_only || (is_sold_out && !has_waiting_room);
-    let party_max = party_form_limit(&page_context.app, id, is_sold_out, problem, limit)
+    let party_max = party_size_max(&page_context.app, id, limit)
         .filter(|_max| closed.is_none() && !is_box_office_only && !has_waiting_room);
     let returns =
         (is_awaited && party_max.is_none() && page_context.app.settings().cluster.mail.is_enabled())
@@ -359,6 +403,7 @@ fn build_page(
         has_waiting_room,
         returns,
         party_max,
+        party: party_max.filter(|_max| is_sold_out).map(|max| PartyForm::of_size(max.min(2))),
         is_box_office_only,
         payment_notice: payment_notice(page_context, &[id]).filter(|_notice| {
             !matches!(state, SaleState::BoxOffice | SaleState::Ended | SaleState::Cancelled)
@@ -373,8 +418,9 @@ fn build_page(
             .then(|| TicketForm::new(page_context, &details, &hall, &table))
             .transpose()?,
         has_areas: !hall.map.areas.is_empty(),
-        is_sold_out,
+        shortage,
         has_accessible: has(SeatFlags::ACCESSIBLE),
+        has_companion: has(SeatFlags::COMPANION),
         has_restricted: has(SeatFlags::RESTRICTED_VIEW),
         limit,
         hold_words: texts.duration(sale.pace.hold_ms),
@@ -385,6 +431,21 @@ fn build_page(
             .map(|key| SelectOption { key: key.clone(), name: texts.word("concession", key) })
             .collect(),
         request: random_token(),
+    })
+}
+
+fn find_shortage(
+    page_context: &PageContext,
+    performance: &Performance,
+    code: &LinkedCode,
+) -> Option<Shortage> {
+    let (app, texts) = (&page_context.app, page_context.texts());
+    let availability =
+        app.replica.availability_with_code(performance, code.unlocked_concessions(), app.now_ms());
+    (availability.has_none_left() && !code.has_held_back_seats()).then(|| Shortage {
+        title: availability_note(texts, &availability).unwrap_or_else(|| texts.t("sold-out").into_owned()),
+        has_wheelchair_spaces: availability.wheelchair_spaces() > 0,
+        needs_code: availability.needs_code(),
     })
 }
 
@@ -446,12 +507,19 @@ fn build_price_legend(texts: Texts, hall: &HallMap, table: &PriceTable) -> Vec<L
 /// Returns the options for seated sections (`s0`), price categories of seats (`c0`) and areas (`a0`).
 fn best_available_options(texts: Texts, hall: &HallMap, table: &PriceTable) -> Vec<SeatOptionGroup> {
     let map = &hall.map;
-    let has_seats = |section: usize| map.rows.iter().any(|row| usize::from(row.section) == section);
+    let is_priced = |category: u8| category_prices(table, category.into()).next().is_some();
+    let mut has_priced_seats = vec![false; map.sections.len()];
+    let mut unread = map.seats.categories.as_slice();
+    for row in &map.rows {
+        let of_row = unread.split_off(..row.seats as usize).unwrap_or_default();
+        let known = &mut has_priced_seats[usize::from(row.section)];
+        *known = *known || of_row.iter().copied().any(is_priced);
+    }
     let mut of_seats = vec![false; map.categories.len()];
     for category in &map.seats.categories {
         of_seats[usize::from(*category)] = true;
     }
-    let sections = map.sections.iter().enumerate().filter(|(index, _section)| has_seats(*index));
+    let sections = map.sections.iter().enumerate().filter(|(index, _section)| has_priced_seats[*index]);
     let sections: Vec<_> = sections
         .map(|(index, section)| SelectOption { key: format!("s{index}"), name: section.name.clone() })
         .collect();
@@ -468,16 +536,18 @@ fn best_available_options(texts: Texts, hall: &HallMap, table: &PriceTable) -> V
                 texts.price_range(category_prices(table, index), table.currency),
             ),
         });
-    let areas = map.areas.iter().enumerate().map(|(index, area)| SelectOption {
-        key: format!("a{index}"),
-        name: texts.with2(
-            "price-group",
-            "name",
-            &area.name,
-            "price",
-            texts.price_range(category_prices(table, area.category.into()), table.currency),
-        ),
-    });
+    let areas = map.areas.iter().enumerate().filter(|(_index, area)| is_priced(area.category)).map(
+        |(index, area)| SelectOption {
+            key: format!("a{index}"),
+            name: texts.with2(
+                "price-group",
+                "name",
+                &area.name,
+                "price",
+                texts.price_range(category_prices(table, area.category.into()), table.currency),
+            ),
+        },
+    );
     let groups = [
         SeatOptionGroup { name: texts.t("group-price"), places: categories.collect() },
         SeatOptionGroup {
@@ -513,6 +583,9 @@ pub(crate) async fn hold_best_available(
             if let Some(tickets) = &mut page.tickets {
                 tickets.restore(&posted.form);
             }
+            if [kinds::NONE_SIDE_BY_SIDE.code, kinds::AREA_FULL.code].contains(&problem.code()) {
+                page.offer_waitlist(unseated_party(&page_context, id, &posted.form)?);
+            }
             let mut response = page_context.render_with_status(problem.status(), &page)?;
             if let Some(wait) = problem.into_response().headers_mut().remove(header::RETRY_AFTER) {
                 response.headers_mut().insert(header::RETRY_AFTER, wait);
@@ -520,6 +593,20 @@ pub(crate) async fn hold_best_available(
             Ok(response)
         }
     }
+}
+
+/// Returns the waitlist form for a submission that found no room.
+fn unseated_party(
+    page_context: &PageContext,
+    id: PerformanceId,
+    fields: &[(String, String)],
+) -> Result<Option<PartyForm>, Problem> {
+    let app = &page_context.app;
+    let performance = app.selling.performance(id).ok_or_else(|| Problem::not_found("performance"))?;
+    let quantity = parse_quantity(find_field(fields, "quantity").unwrap_or_default())?;
+    let selection = parse_selection(fields, quantity, &performance)?;
+    let hall = app.selling.seat_map(&performance)?;
+    Ok(PartyForm::for_unseated(&selection, &hall.map, &area_counts(app, &performance)?))
 }
 
 async fn place_hold(

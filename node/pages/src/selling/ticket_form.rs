@@ -12,6 +12,7 @@ use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
 use super::exchange::find_field;
+use super::party_form::largest_standing_party;
 use crate::catalog::images::ImageView;
 use crate::web::visit::PageContext;
 
@@ -36,6 +37,10 @@ pub(super) struct AreaTickets {
     /// The number of tickets that can be chosen, of all types together.
     pub(super) max: u32,
     pub(super) types: Vec<TicketType>,
+    /// The smallest party that fits in no area of this category, but could once tickets are returned.
+    waiting_party: Option<u32>,
+    /// The key of the price category.
+    pub(super) category: String,
 }
 
 pub(super) struct TicketType {
@@ -94,7 +99,15 @@ impl TicketForm {
                 _ => String::new(),
             };
             if !types.is_empty() {
-                areas.push(AreaTickets { name: area.name.clone(), note, max, types });
+                let is_roomiest = free == largest_standing_party(&hall.map, &counts, Some(area.category));
+                areas.push(AreaTickets {
+                    name: area.name.clone(),
+                    note,
+                    max,
+                    types,
+                    waiting_party: (is_roomiest && free < area.capacity).then(|| free + 1),
+                    category: hall.map.categories[usize::from(area.category)].key.clone(),
+                });
             }
         }
         let mut form = Self {
@@ -122,6 +135,13 @@ impl TicketForm {
             let entered = find_field(fields, &stepper.field).and_then(|text| parse_quantity(text).ok());
             stepper.quantity = entered.map_or(stepper.quantity, u32::from);
         }
+    }
+}
+
+impl AreaTickets {
+    /// Returns the party for which the area links to the waitlist, if the list takes one of that size.
+    pub(super) fn waitlist_party(&self, party_max: Option<&u32>) -> Option<u32> {
+        self.waiting_party.filter(|size| party_max.is_some_and(|max| size <= max))
     }
 }
 
@@ -190,7 +210,7 @@ pub(super) fn concession_index(performance: &Performance, key: &str) -> Result<u
 }
 
 /// Returns no counts on a node that has no replica of the venue.
-fn area_counts(app: &App, performance: &Performance) -> Result<Vec<AreaCounts>, Failure> {
+pub(super) fn area_counts(app: &App, performance: &Performance) -> Result<Vec<AreaCounts>, Failure> {
     let Some(replica) = app.replica.replica_for(Partition::Venue(performance.id.partition())) else {
         return Ok(Vec::new());
     };

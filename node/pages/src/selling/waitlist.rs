@@ -12,14 +12,15 @@ use marquee_http::selling::waitlist_offers::{
 };
 use marquee_http::{App, Problem, kinds};
 use marquee_ledger::command::Holder;
-use marquee_ledger::waitlist::{PARTY_SIZE_MAX, Party, offer_deadline_ms};
+use marquee_ledger::waitlist::{Party, offer_deadline_ms};
 use marquee_ledger::{Hold, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
-use marquee_services::selling::use_cases::{self, PartyRequest};
+use marquee_services::selling::use_cases;
 use marquee_services::selling::waitlist_offers::ConfirmationToken;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
+use crate::selling::party_form::PartyForm;
 use crate::selling::seat_selection::show_rejected_form;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
 
@@ -51,48 +52,18 @@ pub(crate) struct LinkToken {
     token: String,
 }
 
-/// The form on the seat page.
-#[derive(Debug, Deserialize)]
-pub(crate) struct PartyForm {
-    quantity: u32,
-    #[serde(default)]
-    price_category: String,
-    #[serde(default)]
-    may_sit_apart: String,
-    #[serde(default)]
-    accessible: String,
-    email: Option<String>,
-}
-
-/// Returns the largest party for the seat page's form, or `None` if the page has no such form. Besides a sold-out
-/// page, it is shown to a party that could not be seated, and again after a mistake in it.
-pub(crate) fn party_form_limit(
-    app: &App,
-    id: PerformanceId,
-    is_sold_out: bool,
-    problem: Option<&Problem>,
-    tickets_max: u32,
-) -> Option<u32> {
-    let codes = [kinds::NONE_SIDE_BY_SIDE.code, kinds::AREA_FULL.code, kinds::INVALID.code];
-    let is_wanted = is_sold_out || problem.is_some_and(|problem| codes.contains(&problem.code()));
-    (is_wanted && app.selling.takes_waiting_parties(id)).then(|| tickets_max.min(PARTY_SIZE_MAX.into()))
-}
-
 /// Adds the visitor's party to the waitlist, or e-mails a confirmation link.
 pub(crate) async fn join(
     page_context: PageContext,
     Id(id): Id<PerformanceId>,
     posted: PostedForm<PartyForm>,
 ) -> Result<Response, Problem> {
-    let (secret, form, mut request) = (posted.derive_token(), posted.form, PartyRequest::default());
-    (request.quantity, request.email) = (form.quantity, form.email);
-    request.price_category = Some(form.price_category).filter(|key| !key.is_empty());
-    (request.may_sit_apart, request.accessible) =
-        (!form.may_sit_apart.is_empty(), !form.accessible.is_empty());
-    match use_cases::add_party(&page_context.context(), id, request, secret).await {
+    match use_cases::add_party(&page_context.context(), id, posted.form.to_request(), posted.derive_token())
+        .await
+    {
         Ok(Some(token)) => Ok(redirect_to(&entry_path(id, token))),
         Ok(None) => Ok(redirect_to(&format!("/waitlist/{id}/confirmation"))),
-        Err(problem) => show_rejected_form(&page_context, id, problem),
+        Err(problem) => show_rejected_form(&page_context, id, problem, Some(posted.form)),
     }
 }
 
@@ -130,7 +101,7 @@ pub(crate) async fn confirm(
     {
         Ok(token) => Ok(redirect_to(&entry_path(id, token))),
         Err(problem) if problem.code() == kinds::WAITLIST_ENTRY_ENDED.code => Err(problem),
-        Err(problem) => show_rejected_form(&page_context, id, problem),
+        Err(problem) => show_rejected_form(&page_context, id, problem, None),
     }
 }
 

@@ -18,6 +18,7 @@ pub(crate) mod promo_codes;
 mod redirect_reads;
 mod repeated_checkout;
 pub(crate) mod season_pages;
+mod seat_page;
 mod sellers;
 mod standing_tickets;
 mod stock;

@@ -19,7 +19,7 @@ use crate::organizer::organizer_browser;
 use crate::payments::without_gateway::turn_gateway_off;
 use crate::web::pages::{Browser, assert_page, body_text, field_value};
 
-async fn set_offers(show: &SalesFixture, waitlist_offers: bool) {
+pub(super) async fn set_offers(show: &SalesFixture, waitlist_offers: bool) {
     let facts = EventDetails { waitlist_offers, ..sales_fixture::event_facts() };
     let action = Action::UpdateEvent { event: show.event, version: None, facts };
     let command = Command { by: Actor { account: ORGANIZER, operator: false }, action };
@@ -48,7 +48,7 @@ pub(crate) async fn hold_all_seats(show: &SalesFixture) -> Value {
 }
 
 /// Confirms a guest's request through the e-mailed link. Returns the entry's token.
-async fn confirm(show: &SalesFixture, catcher: &MailCatcher, email: &str) -> String {
+pub(super) async fn confirm(show: &SalesFixture, catcher: &MailCatcher, email: &str) -> String {
     let link = first_link(
         &wait_for_email(catcher, email, "Confirm your place on the waiting list: Harbour Lights").await,
     );

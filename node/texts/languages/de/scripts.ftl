@@ -76,6 +76,15 @@ free-count = { $count ->
     [one] { $count } frei
    *[other] { $count } frei
 }
+wheelchair-spaces-free = { $count ->
+    [one] { $count } Rollstuhlplatz
+   *[other] { $count } Rollstuhlplätze
+}
+companion-seats-free = { $count ->
+    [one] { $count } Begleitplatz
+   *[other] { $count } Begleitplätze
+}
+join-waitlist = Auf die Warteliste
 not-for-sale = { $place } ist nicht mehr zu haben.
 place-not-sold-online = { $place } wird nicht online verkauft.
 area-has-left = { $count ->
@@ -120,10 +129,6 @@ map-filtered = Der Plan zeigt nur, was Sie ausgewählt haben.
 map-unfiltered = Der Plan zeigt alle Plätze.
 none-like-these = Es gibt keine weiteren passenden Plätze.
 ask-for-fewer = Nehmen Sie weniger Tickets, oder suchen Sie überall statt an einer Stelle.
-no-seats-found = { $count ->
-    [one] Kein freier Platz gefunden.
-   *[other] Keine { $count } freien Plätze gefunden.
-}
 best-for-you = Die besten für Sie: { $places }, zusammen { $total }.
 not-side-by-side = Nicht nebeneinander, aber nah beieinander: { $places }, zusammen { $total }.
 show-others = Andere zeigen

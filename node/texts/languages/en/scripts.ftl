@@ -81,6 +81,15 @@ free-count = { $count ->
     [one] { $count } left
    *[other] { $count } left
 }
+wheelchair-spaces-free = { $count ->
+    [one] { $count } wheelchair space
+   *[other] { $count } wheelchair spaces
+}
+companion-seats-free = { $count ->
+    [one] { $count } companion seat
+   *[other] { $count } companion seats
+}
+join-waitlist = Join the waiting list
 not-for-sale = { $place } is no longer available.
 place-not-sold-online = { $place } is not sold online.
 area-has-left = { $count ->
@@ -125,10 +134,6 @@ map-filtered = The map shows only seats that match your filters.
 map-unfiltered = The map shows all seats.
 none-like-these = There are no other matching seats.
 ask-for-fewer = Try fewer tickets or another part of the hall.
-no-seats-found = { $count ->
-    [one] We could not find a seat.
-   *[other] We could not find { $count } seats.
-}
 best-for-you = Best available: { $places }. Total { $total }.
 not-side-by-side = Not side by side, but close together: { $places }. Total { $total }.
 show-others = Show others

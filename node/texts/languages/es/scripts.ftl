@@ -76,6 +76,15 @@ free-count = { $count ->
     [one] { $count } libre
    *[other] { $count } libres
 }
+wheelchair-spaces-free = { $count ->
+    [one] { $count } plaza para silla de ruedas
+   *[other] { $count } plazas para silla de ruedas
+}
+companion-seats-free = { $count ->
+    [one] { $count } butaca de acompañante
+   *[other] { $count } butacas de acompañante
+}
+join-waitlist = Apuntarme a la lista de espera
 not-for-sale = { $place } ya no está a la venta.
 place-not-sold-online = { $place } no se vende en línea.
 area-has-left = { $count ->
@@ -120,10 +129,6 @@ map-filtered = El plano muestra solo las butacas que coinciden con sus filtros.
 map-unfiltered = El plano muestra todas las butacas.
 none-like-these = No hay otras como estas.
 ask-for-fewer = Pida menos entradas o busque en cualquier lugar.
-no-seats-found = { $count ->
-    [one] No se encontró ninguna butaca.
-   *[other] No se encontraron { $count } butacas.
-}
 best-for-you = Las mejores para usted: { $places }, { $total } en total.
 not-side-by-side = No juntas, pero cerca: { $places }, { $total } en total.
 show-others = Mostrar otras
