@@ -1,8 +1,10 @@
-/** What the seat map does without a browser: when the tiles of its ground are painted. */
+/** What the seat map does without a browser: when the tiles of its ground are painted, and where the names of sections go. */
 
 import assert from "node:assert/strict";
 import { afterEach, beforeEach, test } from "node:test";
 
+import { Grid } from "../../../node/pages/assets/seat-map/geometry.js";
+import { measureSection, placeLabels } from "../../../node/pages/assets/seat-map/section-labels.js";
 import { Tiles } from "../../../node/pages/assets/seat-map/tiles.js";
 import { View } from "../../../node/pages/assets/seat-map/view.js";
 
@@ -144,4 +146,38 @@ test("a seat that changes is painted again while the tile as it was is shown", (
   assert.deepEqual([...meanwhile].filter((picture) => !before.has(picture)), []);
   rest();
   assert.equal([...pictures()].filter((picture) => !before.has(picture)).length, 1);
+});
+
+/** Three nested horseshoes of three rows each, which all have their mean in the empty middle. */
+function horseshoes() {
+  const hall = { width: 7000, height: 7000, length: 0, x: [], y: [], rows: [], rowOf: [], areas: [], sections: [], row: (seat) => hall.rows[hall.rowOf[seat]] };
+  for (let section = 0; section < 3; section++) {
+    hall.sections.push({ rows: [] });
+    for (const radius of [0, 110, 220].map((depth) => 1800 + section * 450 + depth)) {
+      const seats = [];
+      for (let angle = -0.7; angle < Math.PI + 0.7; angle += 100 / radius) {
+        hall.x.push(3500 + radius * Math.cos(angle));
+        hall.y.push(3500 + radius * Math.sin(angle));
+        hall.rowOf.push(hall.rows.length);
+        seats.push(hall.length++);
+      }
+      hall.sections[section].rows.push(hall.rows.length);
+      hall.rows.push({ section, seats });
+    }
+  }
+  return hall;
+}
+
+test("the names of nested horseshoes lie on their own seats, and apart from each other", () => {
+  const hall = horseshoes();
+  const grid = new Grid(hall);
+  const labels = hall.sections.map((section) => ({ ...measureSection(hall, section), widthPx: 100 }));
+  for (const scale of [0.035, 0.05, 0.08, 0.12, 0.2, 0.5]) {
+    const centers = placeLabels(hall, grid, labels, scale).map((spot) => [spot.x, spot.y - spot.up / scale]);
+    assert.deepEqual(centers.map(([x, y]) => hall.row(grid.nearest(x, y, 7000)).section), [0, 1, 2], `at ${scale}`);
+    for (const [nth, [x, y]] of centers.entries()) {
+      const overlaps = centers.slice(0, nth).some(([otherX, otherY]) => Math.abs(x - otherX) * scale < 100 && Math.abs(y - otherY) * scale < 20);
+      assert.equal(overlaps, false, `at ${scale}`);
+    }
+  }
 });

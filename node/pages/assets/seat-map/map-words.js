@@ -2,16 +2,17 @@
 
 import { known, t } from "../texts.js";
 import { extent, roomiest, tableTop } from "./geometry.js";
+import { measureSection, placeLabels } from "./section-labels.js";
 
-/** Below this many pixels between neighbours, a section's name stands on its seats; above, in front of them. */
-const PITCH_NEAR = 9;
+/** Section names are placed again this many times while the scale doubles. */
+const SCALE_STEPS = 6;
 /** From this many pixels on, a row that the frame cuts off is labeled at the edge. */
 const PITCH_EDGE_LABELS = 20;
 
 export class MapWords {
   constructor(hall, view, grid, redraw) {
     Object.assign(this, { hall, view, grid, redraw });
-    this.sections = measureSections(hall);
+    this.sections = hall.sections.map((section) => measureSection(hall, section));
     this.areas = hall.areas.map((area) => roomiest(area.outline));
     this.tables = new Map(hall.rows.filter((row) => row.table).map((row) => [row, tableTop(hall, row)]).filter(([, top]) => top));
     this.prefix = commonPrefix(hall.sections.map((section) => section.name));
@@ -43,27 +44,33 @@ export class MapWords {
       const room = width * view.scale - 12;
       const size = Math.round(Math.min(18, Math.max(12, 130 * view.scale)));
       this.#word(area.name, x, y, { weight: 650, size, colour: colours.ink, room, up: size * 0.65 });
-      const left = area.free > 0 ? t("places-left-in-area", { count: area.free }) : t("section-sold-out");
+      const none = hall.closed.has(area.category) ? t("seat-not-sold-online") : t("section-sold-out");
+      const left = area.free > 0 ? t("places-left-in-area", { count: area.free }) : none;
       this.#word(left, x, y, { weight: 500, size: size * 0.85, colour: colours.soft, room, up: -size * 0.65 });
     }
-    this.#sectionNames(pitch < PITCH_NEAR);
+    this.#sectionNames();
     const size = Math.round(Math.min(18, Math.max(10, pitch * 0.6)));
     for (const [row, { x, y, width }] of this.tables) this.#word(row.table, x, y, { weight: 650, size, colour: colours.ink, room: width * view.scale });
     if (pitch >= 13) this.#rowLabels(pitch);
   }
 
+  #sectionNames() {
+    const look = { weight: 650, size: 12, colour: this.colours.ink, pill: true, room: Infinity };
+    // Placing is too slow for every frame of a zoom, so it is done in steps of scale.
+    const scale = 2 ** (Math.floor(Math.log2(this.view.scale) * SCALE_STEPS) / SCALE_STEPS);
+    if (this.placed?.scale !== scale) this.placed = { scale, ...this.#placeNames(scale, look) };
+    const { names, spots } = this.placed;
+    spots.forEach((spot, index) => spot && this.#word(names[index], spot.x, spot.y, { ...look, up: spot.up }));
+  }
+
   /** Either all names are shortened or none. */
-  #sectionNames(isFar) {
-    const { hall, view, colours } = this;
-    const look = { weight: 650, size: isFar ? 12 : 13, colour: colours.ink, pill: true };
-    const room = (index) => Math.max(this.sections[index].width, 150) * view.scale + 6;
-    const areAllWhole = hall.sections.every((section, index) => this.#width(section.name, look) <= room(index));
-    hall.sections.forEach((section, index) => {
-      const mark = this.sections[index];
-      if (Number.isNaN(mark.x)) return;
-      const name = areAllWhole ? section.name : section.name.slice(this.prefix.length) || section.name;
-      this.#word(name, mark.x, isFar ? mark.y : mark.front - 55 - 13 / view.scale, { ...look, room: room(index) });
-    });
+  #placeNames(scale, look) {
+    const { hall, view, sections } = this;
+    const hasRoom = (name, index) => this.#width(name, look) <= Math.max(sections[index].width, 150) * view.scale + 6;
+    const whole = hall.sections.map(({ name }) => name);
+    const names = whole.every(hasRoom) ? whole : whole.map((name) => name.slice(this.prefix.length) || name);
+    const labels = names.map((name, index) => ({ ...sections[index], widthPx: hasRoom(name, index) ? this.#width(name, look) + 12 : 0 }));
+    return { names, spots: placeLabels(hall, this.grid, labels, scale) };
   }
 
   #rowLabels(pitch) {
@@ -126,32 +133,6 @@ function labelsOf(hall, { label, seats }) {
     const away = Math.hypot(x - hall.x[next], y - hall.y[next]);
     const [dx, dy] = away > 0 ? [(x - hall.x[next]) / away, (y - hall.y[next]) / away] : [-1, 0];
     return { text: label, x: x + dx * 88, y: y + dy * 88 };
-  });
-}
-
-function measureSections(hall) {
-  return hall.sections.map((section) => {
-    let [left, right, top, bottom, sumX, sumY, seats] = [Infinity, -Infinity, Infinity, -Infinity, 0, 0, 0];
-    for (const row of section.rows) {
-      for (const seat of hall.rows[row].seats) {
-        const x = hall.x[seat];
-        const y = hall.y[seat];
-        left = Math.min(left, x);
-        right = Math.max(right, x);
-        top = Math.min(top, y);
-        bottom = Math.max(bottom, y);
-        sumX += x;
-        sumY += y;
-        seats++;
-      }
-    }
-    const x = sumX / seats;
-    // The front is where the middle of the section has its first seat.
-    let front = bottom;
-    for (const row of section.rows) {
-      for (const seat of hall.rows[row].seats) if (Math.abs(hall.x[seat] - x) < 160) front = Math.min(front, hall.y[seat]);
-    }
-    return { x, y: sumY / seats, width: right - left, height: bottom - top, front };
   });
 }
 
