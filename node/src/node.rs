@@ -27,7 +27,9 @@ use tokio::task::JoinHandle;
 
 pub use self::admin::{ClockCorrection, backup_source, confirm_clock};
 pub use self::errors::{OpenError, ServeError};
-pub(crate) use self::providers::{build_email_sender, build_gateways, check_providers, inline_secrets};
+pub(crate) use self::providers::{
+    build_email_sender, build_gateways, build_stripe, check_providers, inline_secrets,
+};
 pub(crate) use self::reconfiguration::SettingsWatcher;
 pub use self::storage::store_options;
 pub(crate) use self::storage::{is_replicated_elsewhere, load_membership, with_replicated_settings};

@@ -59,6 +59,7 @@ pub(super) async fn rehearse(arguments: RehearsalArgs) -> Result<ExitCode, CliEr
     };
     let rehearsal = Rehearsal::new(&options, currency.code(), Duration::from_secs(wait), &report)
         .map_err(|error| CliError::usage(error.to_string()))?;
+    rehearsal.test_permissions(!no_connect).await;
     rehearsal.test_payments().await;
     if !no_connect {
         rehearsal.test_seller(account, &country).await;

@@ -115,7 +115,7 @@ pub(super) enum PaymentsCommand {
         #[command(flatten)]
         asking: ConnectionArgs,
     },
-    /// Test a Stripe account's setup with a test key: onboarding, a charge, its webhook and a refund.
+    /// Test a Stripe account's setup with a test key: permissions, onboarding, payments and webhooks.
     ///
     /// Calls Stripe directly, and refuses a live key. Explains each failed step, and then exits with 1.
     #[command(

@@ -185,41 +185,46 @@ fn read_secret(source: &SecretSource) -> Result<marquee_config::Secret, SecretEr
 /// Builds the configured payment gateway, wraps it with rate limits and a circuit breaker, and registers it
 /// under its name.
 pub(crate) fn build_gateways(payments: &Payments) -> Result<(Gateways, Arc<GuardedGateway>), OpenError> {
-    let read = |source: &Option<SecretSource>, usual: &str| -> Result<Secret, SecretError> {
-        source
-            .as_ref()
-            .map_or_else(|| Ok(Secret::new(usual)), |source| Ok(Secret::new(source.read()?.expose())))
-    };
-    let url = payments.url.as_ref().map(|url| url.as_str().to_owned());
     let (name, gateway): (&str, Arc<dyn PaymentGateway>) = match payments.gateway {
         GatewayKind::Sandbox => {
             let client = Client::new(&ClientOptions {
-                base_url: url.unwrap_or_else(|| SANDBOX_URL.to_owned()),
+                base_url: payments.url.as_ref().map_or(SANDBOX_URL, PublicUrl::as_str).to_owned(),
                 public_url: payments.public_url.as_ref().map(|url| url.as_str().to_owned()),
-                api_key: read(&payments.api_key, sandbox::DEFAULT_API_KEY)?,
-                webhook_secret: read(&payments.webhook_secret, sandbox::DEFAULT_WEBHOOK_SECRET)?,
+                api_key: gateway_secret(payments.api_key.as_ref(), sandbox::DEFAULT_API_KEY)?,
+                webhook_secret: gateway_secret(
+                    payments.webhook_secret.as_ref(),
+                    sandbox::DEFAULT_WEBHOOK_SECRET,
+                )?,
                 deadline: payments.timeout,
             })?;
             ("sandbox", Arc::new(client))
         }
-        GatewayKind::Stripe => {
-            // Configuration validation guarantees that both secrets are set, unless a full node makes the calls.
-            let mut options =
-                StripeOptions::new(read(&payments.api_key, "")?, read(&payments.webhook_secret, "")?);
-            options.deadline = payments.timeout;
-            options.publishable_key.clone_from(&payments.publishable_key);
-            options.base_url = url.unwrap_or(options.base_url);
-            let mut stripe = Stripe::new(&options)?;
-            if payments.connect_webhook_secret.is_some() {
-                stripe = stripe.with_connect_webhook_secret(read(&payments.connect_webhook_secret, "")?);
-            }
-            ("stripe", Arc::new(stripe))
-        }
+        GatewayKind::Stripe => ("stripe", Arc::new(build_stripe(payments)?)),
     };
     let guard = GuardOptions { in_flight_max: payments.calls_in_flight as usize, ..GuardOptions::default() };
     let guarded = Arc::new(GuardedGateway::new(gateway, guard));
     let registered: Arc<dyn PaymentGateway> = Arc::<GuardedGateway>::clone(&guarded);
     Ok((Gateways::from([(name.to_owned(), registered)]), guarded))
+}
+
+pub(crate) fn build_stripe(payments: &Payments) -> Result<Stripe, OpenError> {
+    // Configuration validation guarantees that both secrets are set, unless a full node makes the calls.
+    let api_key = gateway_secret(payments.api_key.as_ref(), "")?;
+    let mut options = StripeOptions::new(api_key, gateway_secret(payments.webhook_secret.as_ref(), "")?);
+    options.deadline = payments.timeout;
+    options.publishable_key.clone_from(&payments.publishable_key);
+    if let Some(url) = &payments.url {
+        options.base_url = url.as_str().to_owned();
+    }
+    let mut stripe = Stripe::new(&options)?;
+    if let Some(source) = &payments.connect_webhook_secret {
+        stripe = stripe.with_connect_webhook_secret(gateway_secret(Some(source), "")?);
+    }
+    Ok(stripe)
+}
+
+fn gateway_secret(source: Option<&SecretSource>, default: &str) -> Result<Secret, SecretError> {
+    source.map_or_else(|| Ok(Secret::new(default)), |source| Ok(Secret::new(source.read()?.expose())))
 }
 
 /// Builds the e-mail sender, if e-mail is configured. The host of `public_url` becomes its `EHLO` name.

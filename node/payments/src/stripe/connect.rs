@@ -50,6 +50,7 @@ impl From<AccountObject> for ConnectedAccount {
 /// The fields of an Event that identify its source.
 #[derive(Deserialize)]
 struct EventSource {
+    object: Option<String>,
     #[serde(rename = "type")]
     kind: String,
     account: Option<String>,
@@ -105,9 +106,17 @@ impl Stripe {
                 }
                 (verified, _) => verified.map(|()| false)?,
             };
-        let EventSource { kind, account, livemode } =
+        let EventSource { object, kind, account, livemode } =
             serde_json::from_slice(body).map_err(WebhookError::Malformed)?;
         let mut delivery = WebhookDelivery::default();
+        // Stripe sends its ping as a thin event to every kind of endpoint.
+        if kind == "v2.core.event_destination.ping" {
+            return Ok(delivery);
+        }
+        if object.as_deref() == Some("v2.core.event") {
+            let reason = format!("the thin event {kind} does not include its object");
+            return Err(WebhookError::Malformed(serde::de::Error::custom(reason)));
+        }
         // A live Connect endpoint also receives the accounts' test events: <https://docs.stripe.com/connect/webhooks>.
         if (self.is_live && livemode == Some(false)) || (is_connect_endpoint && account.is_none()) {
             return Ok(delivery);
@@ -132,15 +141,20 @@ impl Stripe {
     }
 }
 
+/// Returns whether the key lacks a permission, or access to the connected account.
+pub(super) fn is_forbidden(answer: &HttpResponse) -> bool {
+    let is_invalid = |body: ErrorBody| body.error.code() == ACCOUNT_INVALID;
+    answer.status == StatusCode::FORBIDDEN
+        || (answer.status.is_client_error() && answer.json::<ErrorBody>().is_ok_and(is_invalid))
+}
+
 /// Fails if Stripe denies access to a connected account. Unlike a rejected API key, this leaves other calls working,
 /// so it must not open the circuit breaker.
 pub(super) fn reject_forbidden(answer: &HttpResponse) -> Result<&HttpResponse, GatewayError> {
-    if answer.status.is_client_error()
+    if is_forbidden(answer)
         && let Ok(ErrorBody { error }) = answer.json::<ErrorBody>()
-        && (answer.status == StatusCode::FORBIDDEN || error.code() == ACCOUNT_INVALID)
     {
         // Stripe's message quotes part of the key, and a buyer may see this error.
-        tracing::warn!(reason = %error.message(), "Stripe denied access to a connected account; check the account and the key's permissions");
         let code = if error.code() == ACCOUNT_INVALID { ACCOUNT_INVALID } else { PERMISSION_DENIED };
         return Err(GatewayError::refused(code, "The seller's Stripe account is not accessible."));
     }

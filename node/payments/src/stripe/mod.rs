@@ -39,10 +39,10 @@
 //!
 //! **Amounts.** Stripe uses ISO 4217 minor units with some exceptions; see `amount`.
 //!
-//! **Webhooks.** Subscribe the endpoint to `payment_intent.succeeded`, `.processing`, `.payment_failed`,
-//! `.canceled`, `.requires_action`, `refund.created`, `refund.updated`, `refund.failed` and
-//! `charge.dispute.*`. Other events are verified and ignored, as are the account's intents that have no
-//! Marquee order.
+//! **Webhooks.** The endpoint must send snapshot events; `webhook` lists their types. Other types are verified and
+//! ignored, as are the account's intents that have no Marquee order.
+//!
+//! **Permissions.** Every request needs a row in `permissions`.
 
 mod amount;
 mod balance;
@@ -52,6 +52,7 @@ mod history;
 mod metadata;
 mod methods;
 mod onboarding;
+mod permissions;
 mod probe;
 mod refunds;
 mod rehearsal;
@@ -59,6 +60,7 @@ mod webhook;
 mod wire;
 
 pub use amount::{amount_step, check_price, minimum_charge};
+pub use permissions::{KeyCheck, MissingPermission};
 pub use rehearsal::{Rehearsal, RehearsalError, RehearsalStep};
 
 #[cfg(test)]
@@ -137,8 +139,7 @@ const METADATA_CHARS_MAX: usize = 500;
 /// Settings of the Stripe adapter.
 #[derive(Clone, Debug)]
 pub struct StripeOptions {
-    /// A secret key (`sk_…`) or, preferably, a restricted key (`rk_…`) that may only write payment intents
-    /// and refunds.
+    /// A secret key (`sk_…`) or, preferably, a restricted key (`rk_…`) that passes [`Stripe::check_key`].
     pub api_key: Secret,
     /// The endpoint's signing secret, `whsec_…`.
     pub webhook_secret: Secret,
@@ -212,7 +213,36 @@ impl Stripe {
         self.call(Method::POST, path, key, body).await
     }
 
+    /// Like [`send`](Self::send), and handles the rejections that any request can get.
     async fn call(
+        &self,
+        method: Method,
+        path: &str,
+        key: Option<&str>,
+        body: String,
+    ) -> Result<HttpResponse, GatewayError> {
+        let answer = self.send(method.clone(), path, key, body).await?;
+        if let Some(last) = &self.last_rejection
+            && answer.status.is_client_error()
+        {
+            *last.lock() = answer.body.clone();
+        }
+        if connect::is_forbidden(&answer) {
+            self.log_forbidden(&method, path, &answer);
+        }
+        if self.scope.is_some() {
+            connect::reject_forbidden(&answer)?;
+        } else if answer.status == StatusCode::FORBIDDEN && path.starts_with("/v1/refunds") {
+            // The key can still charge, so this must not open the circuit breaker.
+            return Err(GatewayError::refused(
+                crate::accounts::PERMISSION_DENIED,
+                "The API key has no permission for refunds.",
+            ));
+        }
+        Ok(answer)
+    }
+
+    async fn send(
         &self,
         method: Method,
         path: &str,
@@ -241,22 +271,7 @@ impl Stripe {
         let request = request
             .body(Full::new(Bytes::from(body)))
             .map_err(|error| GatewayError::refused("invalid_request", error.to_string()))?;
-        let answer = self.http.call_gateway(request).await?;
-        if let Some(last) = &self.last_rejection
-            && answer.status.is_client_error()
-        {
-            *last.lock() = answer.body.clone();
-        }
-        if self.scope.is_some() {
-            connect::reject_forbidden(&answer)?;
-        } else if answer.status == StatusCode::FORBIDDEN && path.starts_with("/v1/refunds") {
-            // The key can still charge, so this must not open the circuit breaker.
-            return Err(GatewayError::refused(
-                crate::accounts::PERMISSION_DENIED,
-                "The API key has no permission for refunds.",
-            ));
-        }
-        Ok(answer)
+        self.http.call_gateway(request).await
     }
 
     async fn create_payment(

@@ -10,6 +10,7 @@ use serde::Serialize;
 use serde_json::Value;
 use tokio::time::Instant;
 
+use super::permissions::Need;
 use super::wire::{ErrorBody, EventList};
 use super::{Stripe, StripeOptions, error_for_status, minimum_charge, webhook};
 use crate::{
@@ -18,6 +19,7 @@ use crate::{
 };
 
 const TEST_CARD: &str = "pm_card_visa";
+const DECLINED_CARD: &str = "pm_card_visa_chargeDeclined";
 const THREE_D_SECURE_CARD: &str = "pm_card_threeDSecure2Required";
 const EMAIL: &str = "rehearsal@example.com";
 const RETURN_URL: &str = "https://example.com/";
@@ -102,13 +104,23 @@ impl<'a> Rehearsal<'a> {
         })
     }
 
-    /// Tests a charge, its webhook, its refund, 3-D Secure and the hosted page.
+    /// Tests the key's permissions on the account, including those for Connect if `has_connect` is set.
+    pub async fn test_permissions(&self, has_connect: bool) {
+        let mut needs = vec![Need::Always, Need::Rehearsal];
+        if has_connect {
+            needs.extend([Need::Connect, Need::AccountsV2]);
+        }
+        self.finish("permissions", self.check_permissions(&needs).await);
+    }
+
+    /// Tests a charge, its webhook, its refund, a decline, 3-D Secure and the hosted page.
     pub async fn test_payments(&self) {
         match self.charge().await {
             Ok(intent) => {
                 self.finish("charge", Ok(format!("{} succeeded.", intent.id)));
                 self.finish("webhook", self.await_webhook(&intent).await);
                 self.finish("refund", self.refund(&intent).await);
+                self.finish("decline", self.decline().await);
                 self.finish("3-D Secure", self.request_authentication().await);
                 self.finish("hosted page", self.open_hosted_page().await);
             }
@@ -116,13 +128,15 @@ impl<'a> Rehearsal<'a> {
         }
     }
 
-    /// Onboards a seller in `country`, or resumes with `account`. Then tests payments with a fee on that account.
+    /// Onboards a seller in `country`, or resumes with `account`. Then tests permissions, and payments with a fee, on
+    /// that account.
     pub async fn test_seller(mut self, account: Option<String>, country: &str) {
         match self.onboard(account, country).await {
             Ok(account) => {
                 self.finish("onboarding", Ok(format!("{account} accepts charges.")));
                 self.stripe.scope = Some(AccountScope { account, fee_minor: self.amount.minor / 10 });
                 self.run.push_str("-seller");
+                self.test_permissions(true).await;
                 self.test_payments().await;
             }
             Err(failure) => self.finish("onboarding", Err(failure)),
@@ -134,6 +148,25 @@ impl<'a> Rehearsal<'a> {
         let passed = result.is_ok();
         let (Ok(detail) | Err(detail)) = result;
         (self.report)(RehearsalStep { name, passed, detail });
+    }
+
+    async fn check_permissions(&self, needs: &[Need]) -> Result<String, String> {
+        let missing = self.stripe.missing_permissions(needs).await;
+        let missing = missing.map_err(|error| self.explain(&error, "Check the key and the URL."))?;
+        if missing.is_empty() {
+            return Ok("The key has every permission.".to_owned());
+        }
+        let lines = missing.iter().map(|permission| {
+            let condition =
+                if permission.is_only_for_accounts_v2 { " if onboarding fails without it" } else { "" };
+            format!("Give the key {}{condition}. Stripe responded: {}", permission.name, permission.message)
+        });
+        let advice = lines.collect::<Vec<_>>().join("\n");
+        if missing.iter().all(|permission| permission.is_only_for_accounts_v2) {
+            Ok(advice)
+        } else {
+            Err(advice)
+        }
     }
 
     async fn onboard(&self, account: Option<String>, country: &str) -> Result<String, String> {
@@ -188,7 +221,10 @@ impl<'a> Rehearsal<'a> {
     /// Pays with a confirmation token, as the card form does.
     async fn pay_with(&self, card: &str) -> Result<Intent, String> {
         let token = self.create_token(card).await.map_err(|error| {
-            self.explain(&error, "Give the test key write access to confirmation tokens.")
+            self.explain(
+                &error,
+                "Give the test key write access to Confirmation Tokens (client), or use an sk_test_ key.",
+            )
         })?;
         let advice = "Check that cards are enabled, and that the key has write access to PaymentIntents.";
         self.stripe.charge(self.charge_request(&token)).await.map_err(|error| self.explain(&error, advice))
@@ -228,6 +264,18 @@ impl<'a> Rehearsal<'a> {
         ))
     }
 
+    /// The code selects the text that a buyer reads.
+    async fn decline(&self) -> Result<String, String> {
+        let Intent { id, status, .. } = self.pay_with(DECLINED_CARD).await?;
+        if matches!(&status, IntentStatus::Failed { code, .. } if code == "card_declined") {
+            return Ok(format!("{id} was declined with the code card_declined."));
+        }
+        Err(format!(
+            "Stripe did not decline {id} with the code card_declined; it is {status:?}. Check the request log in the \
+             dashboard."
+        ))
+    }
+
     async fn open_hosted_page(&self) -> Result<String, String> {
         let advice =
             "Check that the account has a name, and that the key has write access to Checkout Sessions.";
@@ -241,7 +289,7 @@ impl<'a> Rehearsal<'a> {
     }
 
     async fn refund(&self, intent: &Intent) -> Result<String, String> {
-        let advice = "Check the account's balance, and that the key has write access to refunds.";
+        let advice = "Check the account's balance, and that the key has write access to Charges and Refunds.";
         let explain = |error: GatewayError| self.explain(&error, advice);
         let request = RefundRequest {
             key: format!("{}-refund", self.run),
@@ -309,7 +357,8 @@ impl<'a> Rehearsal<'a> {
         let source = if is_seller { "connected accounts" } else { "your account" };
         let further: &[&str] = if is_seller { &ACCOUNT_EVENTS } else { &[] };
         let mut failure = format!(
-            "Create a test webhook endpoint at https://ANY-NODE{WEBHOOK_PATH} for events on {source}."
+            "Create a test webhook endpoint at https://ANY-NODE{WEBHOOK_PATH} for events on {source}, with \
+             snapshot payloads. Marquee cannot use thin events."
         );
         for endpoint in &endpoints {
             let url = endpoint["url"].as_str().unwrap_or_default();

@@ -24,6 +24,7 @@ mod account_variants;
 mod all_requests;
 mod balance;
 mod connected_accounts;
+mod key_permissions;
 mod refund_history;
 
 macro_rules! shape {
@@ -506,6 +507,14 @@ async fn events_are_parsed_and_unrelated_ones_ignored() {
     assert_eq!(read(shape!("event_intent_foreign")).unwrap(), []);
     assert_eq!(read(shape!("event_customer_created")).unwrap(), []);
     assert!(matches!(read("{}"), Err(WebhookError::Malformed(_))));
+
+    let thin =
+        |kind: &str| read(&format!(r#"{{"id": "evt_1", "object": "v2.core.event", "type": "{kind}"}}"#));
+    let rejected = thin("v1.charge.dispute.created");
+    assert!(
+        matches!(rejected, Err(WebhookError::Malformed(error)) if error.to_string().contains("thin event"))
+    );
+    assert_eq!(thin("v2.core.event_destination.ping").unwrap(), []);
 }
 
 #[test]

@@ -440,6 +440,8 @@ kinds! {
         "Choose one of the options listed in this response.";
     WEBHOOK_NOT_BELIEVED = 400 "webhook-not-believed", "Webhook authentication failed",
         "Use the configured webhook secret, and check the node's clock.";
+    WEBHOOK_UNREADABLE = 400 "webhook-unreadable", "The webhook is signed correctly, but its payload cannot be used",
+        "At Stripe, create the endpoint with snapshot events instead of thin events, and set its new signing secret.";
 
     // Support.
     UNKNOWN_CONVERSATION = 404 "unknown-conversation", "Conversation not found, or it is not yours",

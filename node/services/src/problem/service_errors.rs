@@ -7,7 +7,7 @@ use marquee_cluster::queue::{QueueError, SaleState};
 use marquee_cluster::settings::SettingsError;
 use marquee_ledger::exchange::ExchangeRefusal;
 use marquee_ledger::promo_codes::PromoRefusal;
-use marquee_payments::GatewayError;
+use marquee_payments::{GatewayError, WebhookError};
 use marquee_state::accounts::tokens::TokenError;
 use marquee_state::organizations::{Denial, Restriction};
 
@@ -244,6 +244,11 @@ impl From<GatewayWebhookError> for Problem {
         match refused {
             GatewayWebhookError::UnknownGateway => Self::new(kinds::NOT_FOUND),
             GatewayWebhookError::NotYet => Self::new(kinds::NOT_HOME),
+            GatewayWebhookError::NotBelieved(WebhookError::Malformed(error)) => {
+                let advice = kinds::WEBHOOK_UNREADABLE.advice;
+                tracing::warn!(%error, advice, "payment webhook rejected: its payload cannot be used");
+                Self::new(kinds::WEBHOOK_UNREADABLE).detail(error.to_string())
+            }
             GatewayWebhookError::NotBelieved(error) => {
                 tracing::warn!(%error, "payment webhook rejected: verification failed");
                 Self::new(kinds::WEBHOOK_NOT_BELIEVED).detail(error.to_string())

@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use marquee_cluster::identity::ClusterMembership;
-use marquee_config::{GatewayKind, Mail, MailServer, Settings};
+use marquee_config::{GatewayKind, Mail, MailServer, Payments, Settings};
 use marquee_mail::MailerConfigError;
+use marquee_payments::stripe::KeyCheck;
 use marquee_payments::{GatewayError, PaymentGateway};
 use rustix::fs::{Access, access};
 
@@ -12,9 +13,9 @@ use super::files::nearest_existing;
 use super::report::Finding;
 use super::{Target, request, unreachable_status};
 use crate::cli::format_error_chain;
-use crate::node::{OpenError, build_email_sender, build_gateways};
+use crate::node::{OpenError, build_email_sender, build_gateways, build_stripe};
 
-/// Lists the gateway's latest events, which needs the API key and changes nothing.
+/// Tests the API key with requests that change nothing.
 pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
     // Only a running node knows that it inherits the setting.
     if target.extended.has_no_gateway
@@ -36,29 +37,21 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
         };
         Finding::problem(unreachable_status(&target.settings), detail, fix)
     };
-    let checked = request(Box::pin(async {
-        let gateway = match build_gateways(payments) {
-            Ok((_by_name, gateway)) => gateway,
-            Err(error) => return explain_setup_error(&error, "cluster.payments"),
-        };
-        match gateway.events(jiff::Timestamp::now(), None).await {
-            Ok(_page) => Finding::ok(format!("{} accepted the API key", gateway.name())),
-            Err(error @ (GatewayError::Unauthorized { .. } | GatewayError::Refused { .. })) => {
-                Finding::failed(
-                    error.to_string(),
-                    "check cluster.payments.url and cluster.payments.api_key; the key must be able to read events",
-                )
-            }
-            Err(error @ GatewayError::Busy { .. }) => {
-                Finding::warning(error.to_string(), "run this command again in a minute")
-            }
-            Err(GatewayError::Unknown { reason } | GatewayError::Unreachable { reason }) => {
-                unreachable(format!("cannot reach the gateway: {reason}"))
-            }
+    let mut findings = match request(Box::pin(check_api_key(payments))) {
+        Ok(Ok(findings)) => findings,
+        Ok(Err(error @ (GatewayError::Unauthorized { .. } | GatewayError::Refused { .. }))) => {
+            vec![Finding::failed(
+                error.to_string(),
+                "check cluster.payments.url and cluster.payments.api_key",
+            )]
         }
-    }));
-    let mut findings =
-        vec![checked.unwrap_or_else(|reason| unreachable(format!("cannot reach the gateway: {reason}")))];
+        Ok(Err(error @ GatewayError::Busy { .. })) => {
+            vec![Finding::warning(error.to_string(), "run this command again in a minute")]
+        }
+        Ok(Err(GatewayError::Unknown { reason } | GatewayError::Unreachable { reason })) | Err(reason) => {
+            vec![unreachable(format!("cannot reach the gateway: {reason}"))]
+        }
+    };
     if payments.has_mixed_key_modes() {
         findings.push(Finding::failed(
             "one Stripe key is live and the other is a test key, so payments in the card form fail",
@@ -69,6 +62,44 @@ pub(super) fn check_gateway(target: &Target) -> Vec<Finding> {
         let detail = "the sandbox gateway accepts test cards and moves no money";
         let fix = "for real sales, configure Stripe or gateway = \"none\" in [cluster.payments]";
         findings.push(Finding::warning(detail, fix));
+    }
+    findings
+}
+
+async fn check_api_key(payments: &Payments) -> Result<Vec<Finding>, GatewayError> {
+    let unusable = |error: OpenError| Ok(vec![explain_setup_error(&error, "cluster.payments")]);
+    match payments.gateway {
+        GatewayKind::Sandbox => match build_gateways(payments) {
+            Ok((_by_name, gateway)) => {
+                gateway.events(jiff::Timestamp::now(), None).await?;
+                Ok(vec![Finding::ok("sandbox accepted the API key")])
+            }
+            Err(error) => unusable(error),
+        },
+        GatewayKind::Stripe => match build_stripe(payments) {
+            Ok(stripe) => Ok(describe_permissions(&stripe.check_key().await?)),
+            Err(error) => unusable(error),
+        },
+    }
+}
+
+fn describe_permissions(check: &KeyCheck) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for permission in &check.missing {
+        let detail = format!("the API key lacks {}", permission.name);
+        let fix = format!("edit the key in Stripe's dashboard. Stripe responded: {}", permission.message);
+        findings.push(if permission.is_only_for_accounts_v2 {
+            Finding::warning(format!("{detail}, which a new platform needs to onboard sellers"), fix)
+        } else {
+            Finding::failed(detail, fix)
+        });
+    }
+    if findings.is_empty() {
+        findings.push(Finding::ok("stripe accepted the API key and denied none of the required permissions"));
+    }
+    if check.needs_connected_account {
+        let detail = "permissions on connected accounts: run this command again once a seller has an account";
+        findings.push(Finding::skipped(detail));
     }
     findings
 }

@@ -362,6 +362,12 @@ async fn forged_or_stale_webhooks_are_rejected_and_valid_ones_checked_at_the_gat
     ] {
         assert_eq!(refused.json()["code"], "webhook-not-believed", "{refused:?}");
     }
+    let unreadable = json!({"data": "none"});
+    let signer = StandardWebhook::new(&Secret::new(DEFAULT_WEBHOOK_SECRET)).unwrap();
+    let headers = signer.sign("1", unreadable.to_string().as_bytes(), now);
+    let headers: Vec<_> =
+        headers.iter().map(|(name, value)| (name.as_str(), value.to_str().unwrap())).collect();
+    show.post("/v1/webhooks/sandbox", &headers, &unreadable).await.assert_problem(400, "webhook-unreadable");
     for _again in 0..2 {
         assert_eq!(deliver(DEFAULT_WEBHOOK_SECRET, &body, now).await.status, 204);
         assert_eq!((order().valid_tickets().count(), order().postings.len()), (0, 0));

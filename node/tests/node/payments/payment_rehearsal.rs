@@ -20,7 +20,9 @@ enum Fault {
     MissingEvents,
     WrongConnectSecret,
     FeeUnsupported,
+    NoDisputePermission,
     NoRefundPermission,
+    NoDecline,
     NoRedirect,
 }
 
@@ -45,6 +47,9 @@ fn respond(fault: Option<Fault>, path: &str, headers: &HeaderMap, body: &str) ->
         assert_eq!(headers["stripe-version"], "2026-12-16.endive");
     }
     let response = match path {
+        "/v1/disputes" if !is_seller && has(Fault::NoDisputePermission) => {
+            return (StatusCode::FORBIDDEN, error("The key lacks rak_dispute_read."));
+        }
         "/v1/accounts" | "/v1/account_links" => error("Use Accounts v2."),
         "/v2/core/accounts" if has(Fault::ConnectDisabled) => error("Sign up for Connect."),
         "/v2/core/accounts" if body.contains(r#""country":"pt""#) => json!({"id": "acct_1"}),
@@ -58,6 +63,16 @@ fn respond(fault: Option<Fault>, path: &str, headers: &HeaderMap, body: &str) ->
             error("Stripe doesn't currently support application fees in PT.")
         }
         "/v1/test_helpers/confirmation_tokens" if body.contains("threeDSecure") => json!({"id": "ctoken_2"}),
+        "/v1/test_helpers/confirmation_tokens"
+            if body.contains("chargeDeclined") && (is_seller || !has(Fault::NoDecline)) =>
+        {
+            json!({"id": "ctoken_3"})
+        }
+        "/v1/payment_intents" if body.contains("confirmation_token=ctoken_3") => {
+            let intent = object("pi_3", "requires_payment_method");
+            let error = json!({"type": "card_error", "code": "card_declined", "payment_intent": intent});
+            return (StatusCode::PAYMENT_REQUIRED, json!({"error": error}));
+        }
         "/v1/test_helpers/confirmation_tokens" => json!({"id": "ctoken_1"}),
         "/v1/payment_intents" if body.contains("confirmation_token=ctoken_1") => object("pi_1", "succeeded"),
         "/v1/payment_intents" if body.contains("confirmation_token=ctoken_2") => {
@@ -119,7 +134,7 @@ async fn rehearse(key: &str, fault: Option<Fault>, options: &[&str]) -> Run {
 
 #[tokio::test]
 async fn every_step_passes_on_a_new_platform() {
-    let cases = [(vec![], 12), (vec!["--account", "acct_1"], 11), (vec!["--no-connect"], 5)];
+    let cases = [(vec![], 16), (vec!["--account", "acct_1"], 15), (vec!["--no-connect"], 7)];
     for (options, steps) in cases {
         let Run { exit_code, output, .. } = rehearse("rk_test_1", None, &options).await;
         let passed = output.lines().filter(|line| line.starts_with("ok ")).count();
@@ -145,12 +160,17 @@ async fn each_fault_fails_its_step_with_a_cause_and_a_remedy() {
         (Fault::MissingEvents, "webhook", ["refund.failed", "Subscribe"]),
         (Fault::WrongConnectSecret, "seller webhook", ["evt_1", "connect_webhook_secret"]),
         (Fault::FeeUnsupported, "seller charge", ["fees in PT", "Set the fee"]),
+        (Fault::NoDisputePermission, "permissions", ["rak_dispute_read", "read access to Disputes"]),
         (Fault::NoRefundPermission, "seller refund", ["rak_charge_write", "separate permissions"]),
+        (Fault::NoDecline, "decline", ["did not decline pi_1", "request log"]),
         (Fault::NoRedirect, "seller 3-D Secure", ["no redirect", "hosted page"]),
     ] {
         let Run { exit_code, output, .. } = rehearse("sk_test_1", Some(fault), &["--json"]).await;
         let steps = output.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-        let failed: Vec<_> = steps.filter(|step| step["passed"].as_bool() == Some(false)).collect();
+        let mut failed: Vec<_> = steps.filter(|step| step["passed"].as_bool() == Some(false)).collect();
+        if fault == Fault::NoRefundPermission {
+            assert_eq!(failed.remove(0)["name"], "seller permissions");
+        }
         assert_eq!((exit_code, failed.len()), (Some(1), 1), "{fault:?}: {output}");
         assert_eq!(failed[0]["name"], step);
         assert!(texts.iter().all(|text| failed[0]["detail"].as_str().unwrap().contains(text)), "{output}");

@@ -1,10 +1,12 @@
 //! Makes every request that the adapter has, with all optional parameters. If `MARQUEE_STRIPE_LOG` names a file, it gets
 //! the requests as the server received them. `tests/counterparts/stripe_requests.py` compares them with Stripe's SDK,
-//! and reports any path or parameter in the adapter's source that this test misses.
+//! and reports any path or parameter in the adapter's source that this test misses. Each request must also have a row
+//! in the table of permissions.
 
 use serde_json::{Value, json};
 
 use super::*;
+use crate::stripe::permissions::{Need, PERMISSIONS, Permission};
 
 type Requests = Arc<Mutex<Vec<Value>>>;
 
@@ -17,6 +19,7 @@ async fn record(State(requests): State<Requests>, request: Request) -> Response 
         "path": head.uri.path(),
         "query": head.uri.query(),
         "version": head.headers["stripe-version"].to_str().unwrap(),
+        "is_connected": head.headers.contains_key("stripe-account"),
         "body": str::from_utf8(&body).unwrap(),
     }));
     let response = match (head.method.as_str(), head.uri.path()) {
@@ -75,11 +78,13 @@ async fn make_other_calls(gateway: &dyn PaymentGateway) {
     _ = gateway.dispute(DisputeId::new("dp_1")).await;
     let [start, end] = [1_764_000_000, 1_765_000_000].map(|second| Timestamp::from_second(second).unwrap());
     _ = gateway.reversal_events(start, Some(EventId::new("evt_1"))).await;
-    _ = gateway.balance_transactions(start..end, Some("txn_1".to_owned())).await;
     for cursor in ["payment_intents/pi_1", "refunds/re_1", "disputes/dp_1"] {
         _ = gateway.dated_events(start..end, Some(EventId::new(cursor))).await;
     }
     _ = gateway.register_domain("shop.example".to_owned()).await;
+}
+
+async fn manage_accounts(gateway: &dyn PaymentGateway) {
     let request = AccountRequest { organization: "org_1".to_owned(), email: "ada@example.org".to_owned() };
     _ = gateway.create_account_with(request, AccountOptions::new(0, Some("PT".to_owned()))).await;
     let url = || "https://shop.example/payouts".to_owned();
@@ -87,6 +92,16 @@ async fn make_other_calls(gateway: &dyn PaymentGateway) {
     _ = gateway.onboarding_link(request).await;
     _ = gateway.account("acct_1".to_owned()).await;
     _ = gateway.connected_accounts(Some("acct_1".to_owned())).await;
+}
+
+/// Returns the row that allows a recorded request, and its need on the request's account.
+fn permission_of(request: &Value) -> (&'static Permission, Need) {
+    let method: Method = request["method"].as_str().unwrap().parse().unwrap();
+    let path =
+        format!("{}?{}", request["path"].as_str().unwrap(), request["query"].as_str().unwrap_or_default());
+    let permission =
+        Permission::for_request(&method, &path).unwrap_or_else(|| panic!("no permission: {request}"));
+    (permission, permission.need(request["is_connected"].as_bool().unwrap()))
 }
 
 #[tokio::test]
@@ -106,7 +121,25 @@ async fn every_request_pins_its_api_version() {
         mock.stripe.for_account(AccountScope { account: "acct_1".to_owned(), fee_minor: 100 }).unwrap();
     pay_and_refund(&*seller.with_description("7K2M9QX").unwrap()).await;
     make_other_calls(&mock.stripe).await;
-    Rehearsal::new(&options, "EUR", Duration::ZERO, &|_step| ()).unwrap().test_payments().await;
+    make_other_calls(&*seller).await;
+    manage_accounts(&mock.stripe).await;
+    _ = seller.balance_transactions(Timestamp::UNIX_EPOCH..Timestamp::now(), Some("txn_1".to_owned())).await;
+    for request in requests.lock().iter() {
+        assert!(!matches!(permission_of(request).1, Need::Never | Need::Rehearsal), "{request}");
+    }
+
+    let rehearsal = Rehearsal::new(&options, "EUR", Duration::ZERO, &|_step| ()).unwrap();
+    rehearsal.test_payments().await;
+    let used: Vec<&Permission> = requests.lock().iter().map(|request| permission_of(request).0).collect();
+    for permission in &PERMISSIONS {
+        assert!(used.iter().any(|used| std::ptr::eq(*used, permission)), "no request needs {permission:?}");
+    }
+    rehearsal.test_permissions(true).await;
+    let connected = Stripe {
+        scope: Some(AccountScope { account: "acct_1".to_owned(), fee_minor: 0 }),
+        ..mock.stripe.clone()
+    };
+    connected.missing_permissions(&[Need::Connect]).await.unwrap();
 
     let requests = std::mem::take(&mut *requests.lock());
     for request in &requests {
