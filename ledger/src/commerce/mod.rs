@@ -25,7 +25,7 @@ pub use self::amount::Amount;
 pub(crate) use self::amount::spread;
 pub use self::owed_refunds::{OwedRefund, granting_orders, owed_refunds};
 pub(crate) use self::payments::read_amount_due;
-pub use self::plan::{ChangeContext, Plan, PlannedRefund, PurchaseChange, plan};
+pub use self::plan::{ChangeContext, EXCHANGE_REFUND_REASON, Plan, PlannedRefund, PurchaseChange, plan};
 pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};
 pub use self::purchase::{Line, OrderAccount, Payment, Purchase};
 pub use self::refund_command::RefundCommand;

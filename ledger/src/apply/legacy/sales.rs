@@ -3,13 +3,12 @@
 use crate::apply::LedgerEntry;
 use crate::apply::after_sales::history::Cause;
 use crate::change::OrderNotice;
+use crate::commerce::EXCHANGE_REFUND_REASON;
 use crate::error::FatalError;
 use crate::exchange::{Replacement, Successor};
 use crate::history::OrderAction;
 use crate::money::PostingAccount::{Exchange, Fees, Gateway, Goodwill, Owed, Receivable, Sales};
 use crate::order::{Order, PaymentStatus};
-
-const DIFFERENCE_REASON: &str = "Price difference of an exchange.";
 
 impl LedgerEntry<'_> {
     pub(in crate::apply) fn post_sale(
@@ -38,7 +37,7 @@ impl LedgerEntry<'_> {
         self.add_remark(order, OrderAction::ExchangedFrom(old.id), &cause);
 
         // The new order is not linked yet, so the refund cannot draw on its outdated stored version.
-        let cause = Cause { reason: DIFFERENCE_REASON, ..cause };
+        let cause = Cause { reason: EXCHANGE_REFUND_REASON, ..cause };
         let own = self.draw_on_purchase(&mut old, refund, &cause, false)?;
         self.request_refund(&mut old, own, &cause)?;
         let (first_order, tickets) =

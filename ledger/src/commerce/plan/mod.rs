@@ -21,6 +21,7 @@ mod settlements;
 
 pub(crate) use self::draft::{Draft, LineId};
 pub(crate) use self::lines::TicketIndex;
+pub use self::sales::EXCHANGE_REFUND_REASON;
 use super::{PurchaseState, Tender, Transaction, TransactionCause};
 use crate::apply::legacy::Steps;
 use crate::cards::CardRefund;

@@ -15,7 +15,8 @@ use crate::pricing::LineRefund;
 use crate::refusal::Refusal;
 use crate::rules::Prohibition;
 
-const DIFFERENCE_REASON: &str = "Price difference of an exchange.";
+/// The stored reason of a refund that an exchange for cheaper tickets grants.
+pub const EXCHANGE_REFUND_REASON: &str = "Price difference of an exchange.";
 
 impl Draft<'_> {
     pub(super) fn sell(&mut self, order: usize) -> Result<TransactionCause, Refusal> {
@@ -94,7 +95,7 @@ impl Draft<'_> {
         self.add_remark(old, OrderAction::ExchangedFor(order), "");
         self.add_remark(new, OrderAction::ExchangedFrom(replacement.order), "");
         self.add_effect(old, Effect::Replace(tickets));
-        self.credit(old, (released - credit).max(0), DIFFERENCE_REASON);
+        self.credit(old, (released - credit).max(0), EXCHANGE_REFUND_REASON);
         // The buyer must learn that the seller pays this part by hand.
         if self.order(0).is_imported()
             && let Some(refund) = self.refunds.iter().find(|refund| refund.order == first_order)

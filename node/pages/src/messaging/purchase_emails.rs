@@ -24,8 +24,8 @@ use super::email_branding::EmailBranding;
 use super::emails::{EmailContent, MessageComposer, buyer_credentials, ticket_attachments};
 use super::gift_card_refunds::possible_card_refund;
 use super::order_emails::{OrderEmailContext, has_blocked_tickets, is_outdated};
-use super::remaining_dates::describe_remaining_dates;
 use super::split_refunds::{describe_other_refunds, is_stated_elsewhere};
+use super::summed_refunds::{describe_exchange_refunds, describe_remaining_dates, repeats_exchange};
 use crate::selling::basket::selection_path;
 use crate::selling::downloads::render_orders_calendar;
 
@@ -169,7 +169,10 @@ impl MessageComposer {
         let notice = loaded.notice;
         let card_refund = possible_card_refund(order, notice);
         let may_be_split = matches!(notice, OrderNotice::Cancelled { .. } | OrderNotice::Refunded { .. });
-        let Some(state) = loaded.state.as_ref().filter(|_state| may_be_split || card_refund.is_some()) else {
+        let is_cheaper_exchange = notice == OrderNotice::Exchanged
+            && order.replacement().is_some_and(|replaced| replaced.refund > 0);
+        let has_refunds = may_be_split || is_cheaper_exchange || card_refund.is_some();
+        let Some(state) = loaded.state.as_ref().filter(|_state| has_refunds) else {
             return Ok(true);
         };
         let venue = &about.leading_item().performance.venue.facts.name;
@@ -178,7 +181,12 @@ impl MessageComposer {
             content.paragraphs = describe_remaining_dates(texts, order, state, cancellation, &cards);
             return Ok(true);
         }
-        if is_stated_elsewhere(order, notice, &state.orders, &cards) {
+        if is_cheaper_exchange {
+            // The first paragraph names the replaced tickets.
+            content.paragraphs.splice(1..1, describe_exchange_refunds(texts, order, state, &cards));
+            return Ok(true);
+        }
+        if repeats_exchange(order, notice) || is_stated_elsewhere(order, notice, &state.orders, &cards) {
             return Ok(false);
         }
         if let Some(sentence) = card_refund.and_then(|refund| cards.get(order.id, refund)) {

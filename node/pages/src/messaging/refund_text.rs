@@ -44,7 +44,7 @@ pub(crate) fn describe_owed_transfer(texts: Texts, order: &Order) -> Option<Stri
     (owed > 0).then(|| texts.with("letter-refund-transfer", "amount", texts.money(owed, order.currency)))
 }
 
-/// Describes to the buyer which tickets an order replaces, and what was charged or refunded for it. `replaced` names
+/// Describes to the buyer which tickets an order replaces, and what was charged or retained for it. `replaced` names
 /// the performance of those tickets, if the reader may see their order.
 pub(crate) fn describe_exchange(texts: Texts, order: &Order, replaced: Option<String>) -> Vec<String> {
     let Some(replacement) = order.replacement() else { return Vec::new() };
@@ -59,13 +59,12 @@ pub(crate) fn describe_exchange(texts: Texts, order: &Order, replaced: Option<St
     let amounts = [
         ("email-exchange-paid", order.amount_due()),
         ("cards-exchange-paid", order.paid_by_cards()),
-        ("email-exchange-refund", replacement.refund),
         ("email-exchange-retained", replacement.fee),
     ];
     for (key, amount) in amounts.into_iter().filter(|(_key, amount)| *amount > 0) {
         paragraphs.push(texts.with(key, "amount", texts.money(amount, order.currency)));
     }
-    if paragraphs.len() == 1 {
+    if paragraphs.len() == 1 && replacement.refund == 0 {
         paragraphs.push(texts.t("email-exchange-even").into_owned());
     }
     paragraphs

@@ -209,23 +209,38 @@ fn build_page(
 /// Explains how the refund reaches the buyer, part by part if the purchase was paid in several ways.
 fn describe_payouts(texts: Texts, purchase: &PurchaseView<'_>, preview: &RefundPreview) -> Cow<'static, str> {
     let order = purchase.order();
-    let keys = |payout| match payout {
+    let is_manual =
+        preview.quote.payout == Payout::BankTransfer && !order.is_on_invoice() && preview.quote.credited == 0;
+    if preview.payouts.len() < 2 && !is_manual && preview.cards.is_empty() {
+        return texts.t(payout_keys(preview.quote.payout).0);
+    }
+    let mut sentences = describe_refund_parts(texts, purchase, preview);
+    sentences.push(texts.t("cancel-final").into_owned());
+    sentences.join(" ").into()
+}
+
+/// Returns a sentence for each way in which a part of the refund reaches the buyer.
+pub(super) fn describe_refund_parts(
+    texts: Texts,
+    purchase: &PurchaseView<'_>,
+    preview: &RefundPreview,
+) -> Vec<String> {
+    let mut sentences = describe_card_refunds(texts, purchase, preview);
+    for (payout, amount) in &preview.payouts {
+        let amount = texts.money(*amount, purchase.order().currency);
+        sentences.push(texts.with(payout_keys(*payout).1, "amount", amount));
+    }
+    sentences
+}
+
+/// Returns the message keys for a whole refund and for a part of one.
+const fn payout_keys(payout: Payout) -> (&'static str, &'static str) {
+    match payout {
         Payout::Gateway => ("cancel-warning", "cancel-part-gateway"),
         Payout::AfterDispute => ("cancel-warning-disputed", "cancel-part-disputed"),
         Payout::BoxOffice => ("counter-cancel-warning", "cancel-part-box-office"),
         Payout::BankTransfer => ("cancel-warning-invoice", "cancel-part-bank-transfer"),
-    };
-    let is_manual =
-        preview.quote.payout == Payout::BankTransfer && !order.is_on_invoice() && preview.quote.credited == 0;
-    if preview.payouts.len() < 2 && !is_manual && preview.cards.is_empty() {
-        return texts.t(keys(preview.quote.payout).0);
     }
-    let parts = preview
-        .payouts
-        .iter()
-        .map(|(payout, amount)| texts.with(keys(*payout).1, "amount", texts.money(*amount, order.currency)));
-    let parts = describe_card_refunds(texts, purchase, preview).into_iter().chain(parts);
-    parts.chain([texts.t("cancel-final").into_owned()]).collect::<Vec<_>>().join(" ").into()
 }
 
 /// Itemizes the amount that the seller keeps: non-refundable lines, a group discount, and the cancellation fee.

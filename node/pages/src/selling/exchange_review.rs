@@ -6,12 +6,16 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{LineItem, format_line_item};
 use marquee_http::api::start_text::format_start;
+use marquee_http::selling::card_text::describe_card_refunds;
 use marquee_ledger::command::{Holder, PricedSeat, Secret};
+use marquee_ledger::commerce::{PurchaseView, RefundPreview};
 use marquee_ledger::history::Actor;
 use marquee_ledger::office::phone_orders::link_token;
+use marquee_ledger::quote::Payout;
 use marquee_ledger::{BookingNumber, Hold, HoldId, Order, OrderId, PerformanceId};
-use marquee_texts::FormattedTime;
+use marquee_texts::{FormattedTime, Texts};
 
+use super::cancellation::describe_refund_parts;
 use super::order_summary::SummaryRow;
 use crate::web::visit::{PageContext, PageLayout, redirect_to};
 
@@ -29,6 +33,8 @@ pub(crate) struct ExchangeReview {
     /// The amounts that lead to the difference.
     pub(crate) rows: Vec<SummaryRow>,
     pub(crate) difference: String,
+    /// How a refund of the difference reaches the buyer, one sentence per part.
+    pub(crate) payouts: Vec<String>,
     pub(crate) is_by_buyer: bool,
 }
 
@@ -82,7 +88,8 @@ impl ExchangeReview {
         let texts = page_context.texts();
         let money = |amount: i64| texts.money(amount, old.currency);
         let row = |key: &str, amount: String| SummaryRow { label: texts.t(key).into_owned(), amount };
-        let ended = page_context.app.selling.purchase_view(&old)?.add_ons_ended_by(hold);
+        let purchase = page_context.app.selling.purchase_view(&old)?;
+        let ended = purchase.add_ons_ended_by(hold);
         let value = replacement.credit + replacement.refund + replacement.fee
             - ended.iter().map(|(_name, amount)| amount).sum::<i64>();
         let mut rows = vec![
@@ -103,7 +110,14 @@ impl ExchangeReview {
             (1.., true) => texts.with("exchange-buyer-pays", "amount", money(amount)),
             (..0, _) => texts.with("exchange-we-refund", "amount", money(-amount)),
         };
-        Ok(Some(Self { sides, rows, difference, is_by_buyer: replacement.by == Actor::Buyer }))
+        // The ledger draws the difference on the same payments as any other refund of the old order.
+        let preview = (amount < 0).then(|| purchase.preview_refund(Some(-amount), &[]).ok()).flatten();
+        let payouts = match preview {
+            Some(preview) if is_staff => describe_parts_for_staff(texts, &purchase, &preview),
+            Some(preview) => describe_refund_parts(texts, &purchase, &preview),
+            None => Vec::new(),
+        };
+        Ok(Some(Self { sides, rows, difference, payouts, is_by_buyer: replacement.by == Actor::Buyer }))
     }
 }
 
@@ -168,6 +182,28 @@ impl ExchangeLink {
         };
         older.into_iter().chain(newer).map(link).collect()
     }
+}
+
+fn describe_parts_for_staff(
+    texts: Texts,
+    purchase: &PurchaseView<'_>,
+    preview: &RefundPreview,
+) -> Vec<String> {
+    let mut sentences = describe_card_refunds(texts, purchase, preview);
+    for (payout, amount) in &preview.payouts {
+        let sentence = texts.t(match payout {
+            Payout::Gateway => "exchange-refund-gateway",
+            Payout::AfterDispute => "org-refund-after-dispute",
+            Payout::BoxOffice => "counter-refund-warning",
+            Payout::BankTransfer => "org-refund-bank-transfer",
+        });
+        sentences.push(if *amount == preview.quote.amount {
+            sentence.into_owned()
+        } else {
+            format!("{}: {sentence}", texts.money(*amount, purchase.order().currency))
+        });
+    }
+    sentences
 }
 
 /// Confirms an exchange to the visitor who paid through its payment link, which does not open the new booking. Returns

@@ -8,6 +8,7 @@
 
 mod added_date;
 mod changes;
+mod cheaper_exchange;
 mod checks;
 mod lookups;
 mod purchase;

@@ -3,7 +3,6 @@
 email-exchanged = Ihre Tickets wurden umgetauscht: { $title }
 email-exchanged-words = Diese Tickets ersetzen Tickets der Buchung { $number }. Die umgetauschten Tickets gelten nicht mehr.
 email-exchange-paid = Sie haben eine Differenz von { $amount } bezahlt.
-email-exchange-refund = Sie erhalten { $amount } zurück.
 email-exchange-retained = Der Verkäufer behält gemäß den Erstattungsbedingungen { $amount } ein.
 email-exchange-even = Es war nichts nachzuzahlen.
 email-exchange-failed = Ihre Tickets wurden nicht umgetauscht. Diese Zahlung hat Ihre frühere Buchung nicht verändert.
@@ -54,6 +53,8 @@ exchange-retained = Einbehalt gemäß den Erstattungsbedingungen
 exchange-you-pay = Sie zahlen { $amount }
 exchange-buyer-pays = Der Käufer zahlt { $amount }
 exchange-we-refund = Wir erstatten { $amount }
+exchange-refund-gateway = Die Erstattung geht auf das ursprüngliche Zahlungsmittel des Käufers.
+exchange-refund-reason = Preisdifferenz eines Umtauschs
 exchange-no-difference = Keine Differenz
 exchange-confirm = Umtausch bestätigen
 exchange-terms = Die bisherigen Tickets gelten, bis der Umtausch abgeschlossen ist. Innerhalb einer Vorstellung bleiben die Erstattungsbedingungen gleich. Für eine andere Vorstellung gelten die frühere Stornofrist und der niedrigere Erstattungsanteil der beiden Buchungen.

@@ -3,7 +3,6 @@
 email-exchanged = Your tickets were exchanged: { $title }
 email-exchanged-words = These tickets replace tickets from booking { $number }. The exchanged tickets are no longer valid.
 email-exchange-paid = You paid a difference of { $amount }.
-email-exchange-refund = You get { $amount } back.
 email-exchange-retained = The seller keeps { $amount } under the refund policy.
 email-exchange-even = There was nothing more to pay.
 email-exchange-failed = Your tickets were not exchanged. This payment has not changed your earlier booking.
@@ -54,6 +53,8 @@ exchange-retained = Kept under the refund policy
 exchange-you-pay = You pay { $amount }
 exchange-buyer-pays = The buyer pays { $amount }
 exchange-we-refund = We refund { $amount }
+exchange-refund-gateway = The refund goes to the buyer’s original payment method.
+exchange-refund-reason = Price difference of an exchange
 exchange-no-difference = No difference
 exchange-confirm = Confirm the exchange
 exchange-terms = The current tickets stay valid until the exchange is complete. The refund terms stay the same within a performance. Tickets for another performance have the earlier cancellation deadline and the lower refund share of the two bookings.

@@ -3,7 +3,6 @@
 email-exchanged = Sus entradas se han cambiado: { $title }
 email-exchanged-words = Estas entradas sustituyen a entradas de la reserva { $number }. Las entradas cambiadas ya no son válidas.
 email-exchange-paid = Ha pagado una diferencia de { $amount }.
-email-exchange-refund = Se le devuelven { $amount }.
 email-exchange-retained = El vendedor retiene { $amount } según la política de reembolso.
 email-exchange-even = No ha tenido que pagar nada más.
 email-exchange-failed = Sus entradas no se han cambiado. Este pago no ha modificado su reserva anterior.
@@ -54,6 +53,8 @@ exchange-retained = Retenido según la política de reembolso
 exchange-you-pay = Usted paga { $amount }
 exchange-buyer-pays = El comprador paga { $amount }
 exchange-we-refund = Reembolsamos { $amount }
+exchange-refund-gateway = El reembolso va al método de pago original del comprador.
+exchange-refund-reason = Diferencia de precio de un cambio
 exchange-no-difference = Sin diferencia
 exchange-confirm = Confirmar el cambio
 exchange-terms = Las entradas actuales siguen siendo válidas hasta que se complete el cambio. Dentro de una función, las condiciones de reembolso no cambian. Las entradas de otra función tienen el plazo de cancelación más temprano y el porcentaje de reembolso más bajo de las dos reservas.
