@@ -239,7 +239,9 @@ pub(super) fn show_exchange_seats(
         returns: None,
         party_max: None,
         party: None,
+        // The purchase has paid its order fees. The review shows any increase.
         order_fees: None,
+        price_notice: String::new(),
         limit: seats.count as u32,
         action: seats.action.clone(),
         has_fixed_quantity: true,

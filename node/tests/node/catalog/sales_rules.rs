@@ -139,6 +139,9 @@ async fn public_reads_show_all_in_prices_and_omit_hidden_ticket_types() {
             assert!(html.contains(text), "{page} lacks {text}");
         }
         assert!(!html.to_lowercase().contains("insider"), "{page}");
+        for claim in ["Includes all fees", "price you pay", "pay what you see"] {
+            assert!(!html.contains(claim), "{page} contradicts its fee with {claim}");
+        }
     }
 
     let cards = guest.get("/").await;

@@ -22,6 +22,6 @@ code-gives-percent = Beim Bezahlen erhalten Sie { $percent } % Rabatt.
 code-gives-amount = Beim Bezahlen erhalten Sie { $amount } Rabatt pro Ticket.
 code-gives-price = Beim Bezahlen sinkt der Grundpreis pro Ticket auf { $amount }.
 code-gives-types = Er gilt für: { $types }.
-code-gives-no-fees = Die Buchungsgebühren entfallen.
+code-gives-no-fees = Beim Bezahlen entfallen die Buchungsgebühren der Tickets, für die er gilt.
 code-gives-presale = Er gibt Ihnen Zugang zum exklusiven Vorverkauf.
 code-gives-seats = Er schaltet weitere Plätze im Saalplan frei.

@@ -22,6 +22,6 @@ code-gives-percent = You get { $percent }% off at checkout.
 code-gives-amount = You get { $amount } off each ticket at checkout.
 code-gives-price = At checkout, the base price of each ticket drops to { $amount }.
 code-gives-types = It is valid for: { $types }.
-code-gives-no-fees = Booking fees are waived.
+code-gives-no-fees = At checkout, it waives the booking fees of the tickets that it covers.
 code-gives-presale = It gives you access to the presale.
 code-gives-seats = It unlocks extra seats on the map.

@@ -10,10 +10,10 @@ cluster = Cluster
 help = Help
 refunds = Refunds
 for-developers = For developers
-promise = The price you see is the price you pay.
+promise = You see the total with all fees before you pay.
 # $age: how long ago, such as "12 seconds".
 stale = Last updated { $age } ago. Availability may have changed, and some bookings may not be possible right now.
-site-description = Tickets for theater, concerts, movies and sports. Pick your seats on a live map and pay what you see.
+site-description = Tickets for theater, concerts, movies and sports. Pick your seats on a live map.
 search = Search
 search-everything = Everything
 more-menu = More

@@ -22,6 +22,6 @@ code-gives-percent = Al pagar se descuenta un { $percent } %.
 code-gives-amount = Al pagar se descuentan { $amount } por entrada.
 code-gives-price = Al pagar, el precio base de cada entrada baja a { $amount }.
 code-gives-types = Es válido para: { $types }.
-code-gives-no-fees = No se cobran gastos de gestión.
+code-gives-no-fees = Al pagar se eliminan los gastos de gestión de las entradas que cubre.
 code-gives-presale = Da acceso a la preventa.
 code-gives-seats = Desbloquea más asientos en el plano.
