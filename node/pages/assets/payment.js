@@ -82,12 +82,20 @@ async function chosen(gateway, elements) {
   try {
     const { error } = await elements.submit();
     // The form itself says what is missing.
-    if (error) return { error: error.message || t("payment-incomplete") };
+    if (error) return { error: explain(error) };
     const { email, name } = Object.fromEntries(new FormData(method.form));
     const billing_details = { ...(email && { email }), ...(name && { name }) };
     const made = await gateway.createConfirmationToken({ elements, params: { payment_method_data: { billing_details } } });
-    return made.error ? { error: made.error.message || t("payment-incomplete") } : { token: made.confirmationToken.id };
+    return made.error ? { error: explain(made.error) } : { token: made.confirmationToken.id };
   } catch {
     return { error: t("gateway-silent") };
   }
+}
+
+/**
+ * The gateway's message is never shown, because it may be meant for developers.
+ * @param {{ type?: string }} error
+ */
+function explain({ type = "validation_error" }) {
+  return type === "validation_error" || type === "card_error" ? t("payment-incomplete") : t("payment-not-started");
 }

@@ -33,7 +33,7 @@ test("a number that is none is explained in the form, and nothing is ordered unt
   await card.getByLabel("Card number").fill("1234 5678");
   await page.getByTestId("pay").click();
   await card.getByRole("alert").filter({ hasText: "test cards" }).waitFor();
-  await page.getByTestId("payment-problem").filter({ hasText: "test cards" }).waitFor();
+  await page.getByTestId("payment-problem").filter({ hasText: "check your payment details" }).waitFor();
   assert.match(page.url(), /\/checkout\//);
   await card.getByLabel("Card number").fill("4242424242424242");
   await page.getByTestId("pay").click();

@@ -21,6 +21,7 @@ use crate::messaging::refund_text::{
     describe_cancellation, describe_exchange, describe_owed_transfer, describe_refund,
     describe_transfer_request,
 };
+use crate::selling::payment_failure::describe_payment_failure;
 
 /// A request for a bank transfer that is sent later than this after the order is worded as a reminder.
 const FIRST_REQUEST_MS: u64 = 3_600_000;
@@ -175,7 +176,12 @@ impl OrderEmailContext<'_> {
                 paragraphs.push(unless_blocked("letter-venue-changed-words"));
                 paragraphs
             }
-            OrderNotice::Declined => vec![translate("letter-unpaid-words")],
+            OrderNotice::Declined => {
+                vec![
+                    translate("letter-unpaid-words"),
+                    describe_payment_failure(texts, &order.payment).into_owned(),
+                ]
+            }
             OrderNotice::PaymentDue => {
                 let Some(due) = order.transfer_due() else { return Vec::new() };
                 let mut paragraphs = vec![describe_transfer_request(

@@ -31,6 +31,7 @@ pub mod legal;
 pub(crate) mod order_summary;
 pub(crate) mod packages;
 mod party_form;
+pub(crate) mod payment_failure;
 mod payment_notices;
 pub(crate) mod payment_options;
 pub(crate) mod performance_text;

@@ -18,6 +18,7 @@ use marquee_texts::Texts;
 
 use crate::selling::basket::selection_path;
 use crate::selling::booking::{StatusBadge, translate_reason};
+use crate::selling::payment_failure::{describe_payment_failure, has_failed_payment};
 use crate::web::visit::PageContext;
 
 /// An explanation shown in addition to the booking's status.
@@ -83,16 +84,15 @@ pub(super) fn build_payment_notice(
         (OrderStatus::AwaitingPayment, _) => {
             new_notice("warn", "payment-under-way", "payment-under-way-words", None)
         }
-        (OrderStatus::Lapsed, _) => {
+        (OrderStatus::Lapsed, _) if !has_failed_payment(order) => {
             new_notice("warn", "payment-takes-long", "payment-takes-long-words", None)
         }
-        (OrderStatus::Declined, payment) => {
-            let words = if let PaymentStatus::Declined { message, .. } = payment { message } else { "" };
-            let link = retry_path.map_or(again, |path| step(path, "try-another-card"));
+        (OrderStatus::Lapsed | OrderStatus::Declined, payment) => {
+            let link = retry_path.map_or(again, |path| step(path, "pay-again"));
             Some(PaymentNotice {
                 kind: "bad",
                 title: texts.t("payment-declined"),
-                words: texts.with("payment-declined-words", "said", translate_reason(texts, words)),
+                words: texts.with("payment-declined-words", "said", describe_payment_failure(texts, payment)),
                 link: Some(link),
                 card_code: None,
             })
@@ -233,12 +233,7 @@ pub(super) fn refund_view(texts: Texts, order: &Order, refund: &Refund) -> Optio
     };
     Some(RefundView {
         amount: texts.money(refund.amount, order.currency),
-        // API clients may cancel without a reason.
-        reason: if refund.reason.is_empty() {
-            String::new()
-        } else {
-            translate_reason(texts, &refund.reason)
-        },
+        reason: translate_reason(texts, &refund.reason),
         status: StatusBadge { key, name: texts.t(name), kind },
     })
 }

@@ -173,6 +173,7 @@ async fn declined_buyer_is_emailed_unless_they_paid_for_the_same_seats() {
     let earlier = message(&declined, now_ms - 60_000);
     let told = letters.compose(&earlier).await.unwrap().unwrap();
     assert_eq!(told.subject, "Payment failed: Harbour Lights");
+    assert!(told.text.contains("The card was declined. Check"), "{}", told.text);
     assert!(told.text.contains(&format!("/performances/{}", show.performance)), "{}", told.text);
 
     // Buying other seats does not suppress the e-mail. Buying the same seats does.

@@ -1,4 +1,4 @@
-//! The limits on declined payments, and the alert about card testing.
+//! The explanation of a declined payment, the limits on declines, and the alert about card testing.
 
 use futures_util::future::join_all;
 use marquee_node::accounts::Role;
@@ -56,6 +56,22 @@ async fn pay_on_page(show: &SalesFixture) -> TestResponse {
 
 fn booking(hold: &Value, method: &str) -> Value {
     json!({"hold_id": hold["hold_id"], "hold_token": hold["hold_token"], "email": "buyer0@example.com", "payment": {"method": method}})
+}
+
+#[tokio::test]
+async fn only_staff_see_the_gateways_message() {
+    let show = open().await;
+    let order = show.book(&show.hold(&[0]).await, "card_unknown").await.json();
+    let id = order["id"].as_str().unwrap();
+    let message = "there is no test card";
+    assert!(order["payment"]["message"].as_str().unwrap().starts_with(message), "{order}");
+    let mut buyer = Browser::new(&show.house);
+    let opened = buyer.get(&format!("/bookings/{id}?key={}", order["token"].as_str().unwrap())).await;
+    let page = buyer.follow(&opened).await;
+    assert!(body_text(&page).contains("could not be processed") && !body_text(&page).contains(message));
+    let page = organizer_browser(&show.house).get(&format!("/organizer/orders/{id}")).await;
+    assert!(body_text(&page).contains(&format!("Declined: {message}")), "{}", body_text(&page));
+    show.close().await;
 }
 
 #[tokio::test]

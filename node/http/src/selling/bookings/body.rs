@@ -160,7 +160,8 @@ struct PaymentBody {
     /// Machine-readable reason for a declined payment.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
-    /// Reason for a declined payment, to show to the buyer.
+    /// The gateway's reason for a declined payment, in English. It may be worded for developers, so choose the buyer's
+    /// text by `code`.
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
 }

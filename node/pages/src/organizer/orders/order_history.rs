@@ -164,7 +164,7 @@ impl<'o> OrderHistory<'o> {
     }
 
     fn reason(&self, reason: &str) -> String {
-        if reason.is_empty() { String::new() } else { translate_reason(self.localizer.texts(), reason) }
+        translate_reason(self.localizer.texts(), reason)
     }
 
     fn refund_details(&self, refund: &Refund) -> Vec<String> {

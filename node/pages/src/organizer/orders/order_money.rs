@@ -187,6 +187,8 @@ fn describe_payment(localizer: &Localizer, order: &Order) -> String {
             DisputeState::Open => localizer.t("org-payment-disputed"),
             DisputeState::Lost => localizer.t("dispute-lost"),
         },
-        PaymentStatus::Declined { message, .. } => localizer.with("org-payment-declined", "message", message),
+        PaymentStatus::Declined { code, message } => {
+            localizer.with2("org-payment-declined", "message", message, "code", code)
+        }
     }
 }

@@ -10,7 +10,7 @@ use marquee_ledger::order::{PaymentStatus, Refund, RefundStatus};
 use marquee_texts::{FormattedTime, Texts};
 
 use super::access::OpenedPurchase;
-use super::{checkout_orders, translate_reason};
+use super::checkout_orders;
 use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{RefundView, refund_view};
 use crate::web::visit::PageContext;
@@ -97,7 +97,7 @@ pub(crate) fn describe_payment(texts: Texts, order: &Order) -> String {
         PaymentStatus::Captured { .. } if order.is_paid_by_transfer() => "payment-transferred",
         PaymentStatus::Captured { .. } => "payment-captured",
         PaymentStatus::Invoiced => "payment-invoiced",
-        PaymentStatus::Declined { message, .. } => return translate_reason(texts, message),
+        PaymentStatus::Declined { .. } => return texts.t("order-declined").into_owned(),
     };
     with_card_part(texts, order, texts.t(key).into_owned())
 }

@@ -5,10 +5,13 @@ use std::borrow::Cow;
 use marquee_http::hashed_text;
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_ledger::Order;
+use marquee_ledger::commerce::EXCHANGE_REFUND_REASON;
 use marquee_ledger::order::{OrderStatus, PaymentStatus};
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::use_cases::{CANCELLED_BY_BUYER, CANCELLED_BY_ORGANIZER};
 use marquee_texts::Texts;
+
+use crate::selling::payment_failure::has_failed_payment;
 
 /// A status badge.
 pub(crate) struct StatusBadge {
@@ -24,9 +27,9 @@ pub(crate) struct StatusBadge {
 pub(crate) fn order_status_badge(texts: Texts, order: &Order) -> StatusBadge {
     let (name, kind) = match order.status {
         OrderStatus::AwaitingPayment => ("order-awaiting-payment", "warn"),
-        OrderStatus::Lapsed => ("order-lapsed", "warn"),
+        OrderStatus::Lapsed if !has_failed_payment(order) => ("order-lapsed", "warn"),
         OrderStatus::Booked => ("order-booked", "good"),
-        OrderStatus::Declined => ("order-declined", "bad"),
+        OrderStatus::Lapsed | OrderStatus::Declined => ("order-declined", "bad"),
         OrderStatus::Unfulfilled => ("order-unfulfilled", "bad"),
         OrderStatus::Cancelled if OrderView::new(order).is_exchanged => ("exchange-status", ""),
         OrderStatus::Cancelled => ("order-cancelled", "bad"),
@@ -34,12 +37,10 @@ pub(crate) fn order_status_badge(texts: Texts, order: &Order) -> StatusBadge {
     StatusBadge { key: OrderView::new(order).status, name: texts.t(name), kind }
 }
 
-/// Translates a gateway's decline message or a cancellation reason. These are stored verbatim, and only a few
-/// have translations.
+/// Translates the reason for a cancellation or refund. Reasons are stored verbatim, and only a few have translations.
 pub(crate) fn translate_reason(texts: Texts, words: &str) -> String {
     let key = match words {
-        "" => "gateway-refused",
-        "The card was declined." => "card-was-declined",
+        EXCHANGE_REFUND_REASON => "exchange-refund-reason",
         CANCELLED_BY_BUYER => "cancelled-by-buyer",
         CANCELLED_BY_ORGANIZER => "cancelled-by-organizer",
         _others => return hashed_text::display(words),
@@ -68,8 +69,8 @@ pub(super) fn headline(texts: Texts, purchase: &PurchaseDetails) -> String {
             | PaymentStatus::Invoiced
             | PaymentStatus::Declined { .. } => "paying",
         },
-        OrderStatus::Lapsed => "still-waiting",
-        OrderStatus::Declined => "not-paid",
+        OrderStatus::Lapsed if !has_failed_payment(order) => "still-waiting",
+        OrderStatus::Lapsed | OrderStatus::Declined => "not-paid",
         OrderStatus::Unfulfilled => "seats-were-gone",
         OrderStatus::Cancelled if OrderView::new(order).is_exchanged => "exchange-headline",
         OrderStatus::Cancelled => "cancelled-booking",
