@@ -1,5 +1,6 @@
 //! In-memory caches and indexes affect only speed, never results.
 
+use marquee_ledger::category_counts::SeatCounter;
 use marquee_ledger::migration::{MigrationAction, MigrationPhase};
 use marquee_ledger::rows_read::RowCounter;
 use marquee_ledger::terms::{HallOccupancy, Terms};
@@ -40,6 +41,30 @@ fn cache_size_does_not_affect_the_ledger() {
         hold_across_performances(1).ledger.chain_head(),
         hold_across_performances(1_000_000).ledger.chain_head()
     );
+}
+
+#[test]
+fn seats_are_counted_once_and_not_after_a_sale() {
+    let mut stage = TestLedger::with_options(Options::default());
+    let layout = fixture::parse_layout("...@c ,, area:5");
+    stage.apply_command(Command::DefineLayout { hall: HALL, version: 1, layout }).unwrap();
+    let performance = fixture::PERFORMANCE;
+    stage.apply_command(Command::OpenPerformance { performance, terms: fixture::default_terms() }).unwrap();
+    stage.apply_command(Command::Hold(fixture::hold_seats("ann", &[0, 4, 5]))).unwrap();
+    let rows_read_by = |counter: &SeatCounter| {
+        let rows = RowCounter::named("test", "seat-counter");
+        let before = rows.rows();
+        let counts = stage.read(|reader| {
+            let _attribution = rows.enter();
+            counter.counts(reader, performance).unwrap().unwrap()
+        });
+        assert_eq!(counts.categories, [[8, 7, 1, 0].into(), [2, 1, 0, 0].into()]);
+        rows.rows() - before
+    };
+    assert_eq!(rows_read_by(&stage.ledger.seat_counter()), 1, "only the totals are read");
+    let after_restart = SeatCounter::default();
+    assert!(rows_read_by(&after_restart) > 1);
+    assert_eq!(rows_read_by(&after_restart), 1);
 }
 
 #[test]

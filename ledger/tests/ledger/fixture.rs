@@ -1,6 +1,7 @@
 //! The shared test fixture: an in-memory ledger and builders for test data.
 
 use marquee_ledger::audit::{Report, audit};
+use marquee_ledger::category_counts::SeatCounter;
 use marquee_ledger::change::Change;
 use marquee_ledger::command::{HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection};
 use marquee_ledger::layout::{Area, Layout, Row, Seat, SeatIndex, SeatKind, Sightlines};
@@ -123,6 +124,13 @@ impl TestLedger {
     pub(crate) fn audit(&self) -> Report {
         let report = audit(&self.snapshot(), NAMESPACE, &mut |_progress| {}).unwrap();
         assert!(report.is_clean(), "{:#?}", report.violations);
+        let running = self.ledger.seat_counter();
+        let recount = SeatCounter::default();
+        self.read(|reader| {
+            for id in reader.performances(None, usize::MAX).unwrap() {
+                assert_eq!(running.counts(reader, id).unwrap(), recount.counts(reader, id).unwrap(), "{id}");
+            }
+        });
         report
     }
 

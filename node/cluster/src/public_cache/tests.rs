@@ -199,6 +199,20 @@ fn sign_out_outlives_its_tokens_and_then_expires() {
 }
 
 #[test]
+fn seat_reports_are_readable_across_versions() {
+    let totals = SeatAvailability { free: 5, capacity: 9, is_scheduled: true };
+    let by_category = rmp_serde::to_vec(&((HallId(3), 1), [[7, 3, 1, 1]])).unwrap();
+    let report = SeatReport::new(totals, Some(rmp_serde::from_slice(&by_category).unwrap()));
+    assert_eq!(decode::<SeatAvailability>(&encode(&report)), Some(totals), "an older node reads the totals");
+
+    let spread = PublicCache::new(Arc::default(), Arc::default(), Arc::default(), Arc::new(|| 0));
+    spread.take_fleeting(&[ephemeral_object(kind::AVAILABILITY, 7, encode(&report))]);
+    assert_eq!(spread.seat_report(PerformanceId(7)), Some(report));
+    spread.take_fleeting(&[ephemeral_object(kind::AVAILABILITY, 7, encode(&totals))]);
+    assert_eq!(spread.seat_report(PerformanceId(7)), Some(SeatReport::new(totals, None)));
+}
+
+#[test]
 fn availability_of_an_unknown_performance_expires_only_if_it_was_deleted() {
     let spread = PublicCache::new(Arc::default(), Arc::default(), Arc::default(), Arc::new(|| u64::MAX));
     let availability = ephemeral_object(kind::AVAILABILITY, 7, Bytes::new());

@@ -49,15 +49,17 @@ async fn new_venue_avoids_a_group_without_a_quorum() {
 async fn availability_reaches_all_nodes_after_a_restart_of_the_cluster() {
     let mut trio = ThreeNodeCluster::unreplicated().await;
     let performance = trio.put_on_sale_in(2, 1).await.performance;
-    let read = |app: &App| app.selling.availability(&[performance]).unwrap()[0];
-    let before = read(trio.town.app(2)).unwrap();
+    let read = |app: &App| app.selling.public_availability(performance);
+    let before = read(trio.town.app(2));
+    // The standing area has no price.
+    assert_eq!((before.left(), before.totals().unwrap().free), (Some(10), 110));
     for node in 1..=3 {
         trio.town.stop(node).await;
     }
     for node in 1..=3 {
         trio.town.start(node).await;
     }
-    let is_known = |app: &App| read(app) == Some(before);
+    let is_known = |app: &App| read(app) == before;
     trio.wait_until("the available seats are known", is_known).await;
     trio.close().await;
 }
