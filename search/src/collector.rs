@@ -7,13 +7,14 @@ use jiff::Timestamp;
 use tantivy::query::{EnableScoring, Query as TantivyQuery};
 use tantivy::{DocId, TERMINATED, TantivyError};
 
+use crate::audience::Audience;
 use crate::columns::{ResultId, SegmentColumns};
 use crate::cursor::Rank;
 use crate::document::{Accessibility, DocumentKey, EntityClass, Kind};
 use crate::index::Snapshot;
 use crate::places::Point;
 use crate::query::Sort;
-use crate::venue_days::{StartFilter, StartWindow};
+use crate::venue_days::{ClockFilter, StartFilter, StartWindow};
 
 /// Callback that returns whether tickets are available for an event at a venue and start time.
 pub type AvailabilityCheck<'a> = &'a dyn Fn(DocumentKey, Timestamp) -> bool;
@@ -22,6 +23,11 @@ pub type AvailabilityCheck<'a> = &'a dyn Fn(DocumentKey, Timestamp) -> bool;
 const KM_PER_DEG_MIN: f64 = 110.5;
 
 const SECONDS_PER_DAY: f32 = 86_400.0;
+
+/// This bit of [`Rank::sort`] puts all other results before finished and undated events.
+pub(crate) const BEFORE_UNDATED: u64 = 1 << 32;
+/// In a search for children, events that are made for them outrank those that only admit them.
+const MADE_FOR_CHILDREN_FACTOR: f32 = 3.0;
 
 /// A circle around a point.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -38,6 +44,8 @@ pub(crate) struct ExactFilters {
     pub(crate) starts: StartFilter,
     /// Whether to exclude documents without any start time.
     pub(crate) needs_start: bool,
+    pub(crate) clock: Option<ClockFilter>,
+    pub(crate) audience: Option<Audience>,
     pub(crate) area: Option<GeoCircle>,
     /// The numerically encoded currency, and the maximum price in minor units.
     pub(crate) price_max: Option<(u64, u64)>,
@@ -53,6 +61,8 @@ struct FilterMatch {
     group: ResultId,
     start: Option<i64>,
     distance_km: Option<f64>,
+    /// Whether the search is for children, and the event is made for them.
+    is_made_for_children: bool,
 }
 
 impl ExactFilters {
@@ -66,6 +76,14 @@ impl ExactFilters {
         if self.kinds != 0 && self.kinds >> kind.code() & 1 == 0 {
             return None;
         }
+        let mut is_made_for_children = false;
+        if let Some(audience) = self.audience {
+            let suitability = columns.suitability(doc);
+            if kind.class() != EntityClass::Event || !suitability.suits(audience) {
+                return None;
+            }
+            is_made_for_children = audience.is_children() && suitability.is_made_for_children;
+        }
         let distance_km = self.match_distance(columns, doc)?;
         let fits = self.price_max.is_none_or(|(currency, most)| {
             columns.min_price(doc).is_some_and(|(minor, of)| minor <= most && (of == currency || minor == 0))
@@ -77,7 +95,7 @@ impl ExactFilters {
         }
         let group = columns.result_id(doc, kind);
         let start = self.match_start_time(columns, doc, group, is_available)?;
-        Some(FilterMatch { kind, group, start, distance_km })
+        Some(FilterMatch { kind, group, start, distance_km, is_made_for_children })
     }
 
     /// Returns `None` if the document is filtered out, and otherwise its distance if known.
@@ -104,22 +122,27 @@ impl ExactFilters {
         group: ResultId,
         is_available: Option<AvailabilityCheck<'_>>,
     ) -> Option<Option<i64>> {
+        let is_available = is_available.filter(|_| group.class == EntityClass::Event);
         if !columns.has_starts(doc) {
-            return (!self.needs_start).then_some(None);
+            // An event without performances has no tickets.
+            return (!self.needs_start && is_available.is_none()).then_some(None);
         }
         let StartWindow { from, to, is_from_now } = self.starts.window_at(|| columns.key(doc, group).at);
         let started = columns.started_on_sale(doc, from).filter(|_start| is_from_now);
-        let Some(is_available) = is_available.filter(|_| group.class == EntityClass::Event) else {
+        if is_available.is_none() && self.clock.is_none() {
             return started.min().or_else(|| columns.next_start(doc, from, to)).map(Some);
-        };
+        }
         let key = columns.key(doc, group);
         let mut starts: Vec<i64> =
             columns.start_times(doc).filter(|start| (from..to).contains(start)).chain(started).collect();
         starts.sort_unstable();
-        starts
-            .into_iter()
-            .find(|start| Timestamp::from_second(*start).is_ok_and(|start| is_available(key, start)))
-            .map(Some)
+        let clock = self.clock.as_ref().map(|clock| (clock.times, clock.zone_at(key.at)));
+        let is_wanted = |start: &i64| {
+            clock.is_none_or(|(times, zone)| times.contains(*start, zone))
+                && is_available
+                    .is_none_or(|check| Timestamp::from_second(*start).is_ok_and(|start| check(key, start)))
+        };
+        starts.into_iter().find(is_wanted).map(Some)
     }
 }
 
@@ -138,6 +161,11 @@ pub(crate) struct RankedDocument {
 impl RankedDocument {
     pub(crate) fn score(&self) -> f32 {
         f32::from_bits(self.rank.relevance)
+    }
+
+    /// Returns whether this is an event that has finished or has no dates yet.
+    pub(crate) fn is_undated(&self) -> bool {
+        self.start.is_none() && self.kind.class() == EntityClass::Event
     }
 }
 
@@ -269,14 +297,16 @@ impl RankingParams {
 
     fn rank(&self, columns: &SegmentColumns, doc: DocId, fit: &FilterMatch, text: f32) -> Rank {
         let relevance = self.relevance(columns, doc, fit, text).max(0.0).to_bits();
+        let is_undated = fit.start.is_none() && fit.group.class == EntityClass::Event;
+        let tier = if is_undated { 0 } else { BEFORE_UNDATED };
         let sort = match self.sort {
-            Sort::Relevance => u64::from(relevance),
+            Sort::Relevance => tier | u64::from(relevance),
             // Flipping the sign bit preserves the order as an unsigned number. Inverting all bits then gives
             // the earliest start the highest rank.
             Sort::Date => fit.start.map_or(0, |start| !((start as u64) ^ (1 << 63))),
             Sort::Distance => fit.distance_km.map_or(0, |km| !((km * 1_000.0) as u64)),
             Sort::Price => columns.min_price(doc).map_or(0, |(minor, _)| !minor),
-            Sort::Rating => (columns.rating(doc) * 1_000.0).round() as u64,
+            Sort::Rating => tier | (columns.rating(doc) * 1_000.0).round() as u64,
         };
         Rank { sort, relevance }
     }
@@ -297,7 +327,8 @@ impl RankingParams {
             None if self.has_origin => 0.7,
             None => 1.0,
         };
-        (self.base + text) * (1.0 + self.by_popularity * popularity + rating) * soon * near
+        let audience = if fit.is_made_for_children { MADE_FOR_CHILDREN_FACTOR } else { 1.0 };
+        (self.base + text) * (1.0 + self.by_popularity * popularity + rating) * soon * near * audience
     }
 }
 

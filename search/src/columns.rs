@@ -3,6 +3,7 @@
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::{DocId, SegmentReader, TantivyError};
 
+use crate::audience::Suitability;
 use crate::document::{Accessibility, DocumentKey, EntityClass, Kind, PriceRange};
 use crate::places::Point;
 use crate::schema::{COORDINATE_UNIT_DEG, decode_currency, fast};
@@ -31,6 +32,7 @@ pub(crate) struct SegmentColumns {
     currency: Column<u64>,
     language: Column<u64>,
     accessibility: Column<u64>,
+    suitability: Column<u64>,
     popularity: Column<u64>,
     rating: Column<u64>,
     fingerprint: Column<u64>,
@@ -58,6 +60,7 @@ impl SegmentColumns {
             currency: fields.u64(fast::CURRENCY)?,
             language: fields.u64(fast::LANGUAGE)?,
             accessibility: fields.u64(fast::ACCESSIBILITY)?,
+            suitability: fields.u64(fast::SUITABILITY)?,
             popularity: fields.u64(fast::POPULARITY)?,
             rating: fields.u64(fast::RATING)?,
             fingerprint: fields.u64(fast::FINGERPRINT)?,
@@ -123,6 +126,10 @@ impl SegmentColumns {
 
     pub(crate) fn accessibility(&self, doc: DocId) -> Accessibility {
         Accessibility::from_bits(self.accessibility.first(doc).unwrap_or_default())
+    }
+
+    pub(crate) fn suitability(&self, doc: DocId) -> Suitability {
+        Suitability::from_number(self.suitability.first(doc).unwrap_or_default())
     }
 
     pub(crate) fn popularity(&self, doc: DocId) -> u64 {

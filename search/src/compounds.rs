@@ -8,10 +8,12 @@ use crate::text::QueryChunk;
 
 /// The length of the longest phrase that has synonyms.
 const PHRASE_WORDS_MAX: usize = 4;
-const AGE_UNITS: &[&str] = &["year old", "year olds", "years old", "jahren", "jahrige", "anos"];
+/// First parts of German compounds that state an audience or a time of day.
+const GERMAN_CONDITIONS: &str =
+    "kinder familien vormittags mittags nachmittags abend spat nacht mitternachts";
 /// Last parts of German compounds for events. English words are not split, or "Coldplay" would be a play.
 const GERMAN_ENDINGS: &str = "abend ballett festival film filme karten kino konzert konzerte musical musik oper programm \
-    show spiel stuck stucke theater tickets veranstaltung veranstaltungen vorstellung";
+    show spiel stuck stucke theater tickets veranstaltung veranstaltungen vorstellung vorstellungen";
 
 /// Joins the phrases that have synonyms, and splits the compounds that describe events. Quoted text stays as it is.
 pub(crate) fn regroup(
@@ -22,15 +24,13 @@ pub(crate) fn regroup(
     let mut regrouped = Vec::new();
     while let Some(first) = chunks.first() {
         let mut phrases = (1..=PHRASE_WORDS_MAX).rev().filter_map(|length| chunks.get(..length));
-        if let Some((phrase, words)) =
-            phrases.find_map(|phrase| Some((phrase, joined_words(phrase, is_in_a_name)?)))
-        {
+        if let Some((phrase, words)) = phrases.find_map(|phrase| Some((phrase, joined_words(phrase)?))) {
             let raw = phrase.iter().map(|chunk| chunk.raw.as_str()).collect::<Vec<_>>().join(" ");
             regrouped.push(QueryChunk { raw, words, phrase: None });
             chunks = &chunks[phrase.len()..];
             continue;
         }
-        match split(first, is_indexed) {
+        match split_condition(first, is_in_a_name).or_else(|| split(first, is_indexed)) {
             Some(parts) => regrouped.extend(parts.into_iter().map(|part| QueryChunk {
                 raw: part.to_owned(),
                 words: vec![part.to_owned()],
@@ -43,15 +43,23 @@ pub(crate) fn regroup(
     regrouped
 }
 
-/// Returns the words to search for, if the chunks are a phrase with synonyms or a child's age: "5 year old".
-fn joined_words(chunks: &[QueryChunk], is_in_a_name: &dyn Fn(&[String]) -> bool) -> Option<Vec<String>> {
+/// Returns the words to search for, if the chunks are a phrase with synonyms.
+fn joined_words(chunks: &[QueryChunk]) -> Option<Vec<String>> {
     let words = Some(folded_words(chunks)).filter(|_| chunks.iter().all(|chunk| chunk.phrase.is_none()))?;
-    let text = words.join(" ");
-    let (first, rest) = text.split_once(' ')?;
-    if matches!(first.parse::<u8>(), Ok(2..=11)) && AGE_UNITS.contains(&rest) && !is_in_a_name(&words) {
-        return Some(vec!["children".to_owned()]);
-    }
+    let text = Some(words.join(" ")).filter(|text| text.contains(' '))?;
     synonyms::lookup(&text).next().map(|_synonym| words)
+}
+
+/// Splits "Kinderfilm" or "Spätvorstellung", unless it is part of a name.
+fn split_condition<'a>(
+    chunk: &'a QueryChunk,
+    is_in_a_name: &dyn Fn(&[String]) -> bool,
+) -> Option<Vec<&'a str>> {
+    let [word] = &chunk.words[..] else { return None };
+    let mut splits =
+        GERMAN_CONDITIONS.split(' ').filter_map(|first| Some((first, word.strip_prefix(first)?)));
+    let (first, last) = splits.find(|(_, last)| GERMAN_ENDINGS.split(' ').any(|ending| ending == *last))?;
+    (chunk.phrase.is_none() && !is_in_a_name(&chunk.words)).then(|| vec![first, last])
 }
 
 /// Splits "kid-friendly" or "Kinoprogramm", unless the whole word is known.

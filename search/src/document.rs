@@ -5,6 +5,7 @@
 //! one document without a location. Documents with the same class and id form one result.
 
 use std::fmt;
+use std::ops::Range;
 
 use jiff::Timestamp;
 
@@ -386,6 +387,23 @@ impl Document {
             popularity: 0,
             rating: Rating::default(),
         }
+    }
+}
+
+/// Indexed facts beyond those of a [`Document`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct DocumentExtension {
+    /// Each late sale lasts from one of the document's starts to its end of sales. Until then, searches from the current
+    /// time on still find that start.
+    pub late_sales: Vec<Range<Timestamp>>,
+    /// The age rating as the seller entered it: `PG-13`, `FSK 12`, `21+`.
+    pub age_rating: String,
+}
+
+impl DocumentExtension {
+    pub(crate) fn of_late_sales(late_sales: &[Range<Timestamp>]) -> Self {
+        Self { late_sales: late_sales.to_vec(), ..Self::default() }
     }
 }
 

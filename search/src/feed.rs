@@ -16,6 +16,7 @@ use crate::collector::{
 };
 use crate::document::{Accessibility, DocumentKey, EntityClass, Kind};
 use crate::index::Index;
+use crate::named_kinds::kind_mask;
 use crate::places::Point;
 use crate::plan::{any_tag_query, with_tag_filters};
 use crate::query::{RADIUS_KM_MAX, Sort};
@@ -115,9 +116,11 @@ impl Index {
         clauses.extend(people.map(|person| like(tag::person(person), PERFORMER_BOOST)));
 
         let exact = ExactFilters {
-            kinds: events.fold(0, |bits, kind| bits | 1 << kind.code()),
+            kinds: kind_mask(events),
             starts: StartFilter::everywhere(StartWindow::between(None, None, interests.from)),
             needs_start: true,
+            clock: None,
+            audience: None,
             area,
             price_max: None,
             language: None,

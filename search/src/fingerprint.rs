@@ -7,7 +7,7 @@ use std::ops::Range;
 use jiff::Timestamp;
 use tantivy::TantivyError;
 
-use crate::document::{Document, DocumentKey};
+use crate::document::{Document, DocumentExtension, DocumentKey};
 use crate::index::Index;
 
 impl Document {
@@ -21,6 +21,12 @@ impl Document {
     /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with late sales.
     #[must_use]
     pub fn fingerprint_with(&self, late_sales: &[Range<Timestamp>]) -> u64 {
+        self.fingerprint_extended(&DocumentExtension::of_late_sales(late_sales))
+    }
+
+    /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with an extension.
+    #[must_use]
+    pub fn fingerprint_extended(&self, extension: &DocumentExtension) -> u64 {
         let mut hasher = DefaultHasher::new();
         let Self {
             key,
@@ -43,7 +49,7 @@ impl Document {
             let degrees = place.point.map(|point| (point.lat_deg().to_bits(), point.lon_deg().to_bits()));
             degrees.hash(&mut hasher);
         }
-        (starts, late_sales).hash(&mut hasher);
+        (starts, extension).hash(&mut hasher);
         prices.map(|prices| (prices.currency, prices.min_minor, prices.max_minor)).hash(&mut hasher);
         (language, accessibility.bits(), popularity).hash(&mut hasher);
         (rating.mean.to_bits(), rating.count).hash(&mut hasher);

@@ -34,16 +34,16 @@ const FILLER_WORDS: [&str; 3] = [
      starring stuff surprise take thing things ticket tickets times tix top town trip upcoming visit \
      visiting wanna want watch whole",
     "abend aktivitaten aktuell aktuelle anschauen auffuhrung auffuhrungen ausgehen besten besuchen billige \
-     bitte buchen demnachst eintrittskarten erleben etwas finde finden freizeit ganze geburtstag gegend \
+     bitte buchen demnachst eintrittskarten erleben erwachsene etwas finde finden freizeit ganze geburtstag gegend \
      gehen geht gern gerne gunstig gunstige gute horen irgendwas jetzt karte karten kaufen kultur laufen \
      lauft liebt machen mag mochte mochten nahe programm schauen sehen spielen spielplan spielt spielzeiten \
      stadt suche termine tipps tun umgebung unternehmen unternehmungen veranstaltung veranstaltungen \
      veranstaltungskalender vorstellung vorstellungen wollen",
-    "actividades agenda ahora algo baratas barato baratos boletos buenos buscar busco cartelera cerca \
+    "actividades adultos agenda ahora algo baratas barato baratos boletos buenos buscar busco cartelera cerca \
      ciudad comprar cosas cumpleanos directo disfrutar echan economicas encanta entrada entradas \
      escuchar espectaculo espectaculos evento eventos funcion funciones gusta gustaria hacer horarios ir \
      llevar mejores ocio pareja pasa planes ponen programacion proximos queremos quiero quisiera salir \
-     sesiones ver vivo zona",
+     sesion sesiones ver vivo zona",
 ];
 
 /// A query with one of these words asks for events, even if somebody uses it as a title: "Things to Do".

@@ -1,47 +1,81 @@
 //! Interprets a query as search words, a location, dates and other constraints.
 
+use std::sync::Arc;
+
 use jiff::Timestamp;
 use jiff::civil::{Date, Time};
 use jiff::tz::TimeZone;
 use tantivy::TantivyError;
 use tantivy::query::Query as TantivyQuery;
 
+use crate::analysis::split_words;
+use crate::audience::Audience;
 use crate::bare_city::BareCity;
 use crate::collector::{ExactFilters, GeoCircle, RankingParams};
 use crate::compounds;
-use crate::constraints::{self, ConstraintSpan, LocaleContext, QueryConstraint};
+use crate::constraints::{self, ConstraintSpan, LocaleContext, QueryConstraint, TimeRange};
 use crate::document::Kind;
 use crate::expand::document_frequency;
-use crate::general_words::could_be_name;
+use crate::general_words::{could_be_name, is_function_word};
 use crate::index::Snapshot;
-use crate::names::{drop_spans_in_names, is_in_a_name, is_name};
+use crate::named_kinds::{kind_mask, named_kind_mask};
+use crate::names::{
+    NamesInQuery, drop_spans_in_names, drop_times_and_audiences_in_names, folded_words, genre_filter,
+    is_genre, is_in_a_name, is_name,
+};
+use crate::namesakes::Namesake;
 use crate::places::{self, CityName, Country, PlaceResolver, ResolvedPlace};
 use crate::plan::any_tag_query;
 use crate::query::{
-    ExtractedPlace, LocationConstraint, Query, QueryInterpretation, RADIUS_KM_DEFAULT, RADIUS_KM_MAX,
-    Refusal, Scope, SearchError, Sort,
+    Conditions, ExtractedPlace, LocationConstraint, Query, QueryInterpretation, RADIUS_KM_DEFAULT,
+    RADIUS_KM_MAX, Refusal, Scope, SearchError, Sort,
 };
 use crate::query_words::QueryWords;
 use crate::schema::{encode_language, tag};
 use crate::scope::any_event_query;
 use crate::text::{self, QueryChunk};
-use crate::venue_days::{StartFilter, StartWindow};
+use crate::time_of_day::TimeOfDay;
+use crate::venue_days::{ClockFilter, StartFilter, StartWindow};
 use crate::venue_locations::{IndexGazetteer, grid_cell_tags};
 
 /// An interpreted query, ready to run.
 pub(crate) struct InterpretedQuery {
     pub(crate) words: QueryWords,
     pub(crate) tags: Vec<Box<dyn TantivyQuery>>,
+    /// Filters that follow from the words, and therefore do not apply to alternatives.
+    pub(crate) name_filters: Vec<Box<dyn TantivyQuery>>,
     pub(crate) exact: ExactFilters,
     pub(crate) order: RankingParams,
     pub(crate) understood: QueryInterpretation,
-    /// Whether a location, date or price was extracted from the text.
+    pub(crate) conditions: Conditions,
+    /// Whether a condition was extracted from the text.
     pub(crate) has_understood: bool,
+    /// The folded words of the extracted dates, times and prices, without function words.
+    pub(crate) condition_words: Vec<String>,
+    /// Set if the words of a condition are also a whole name.
+    pub(crate) namesake: Option<Namesake>,
     /// Set if the location is a city name without a preposition.
     pub(crate) bare_city: Option<BareCity>,
 }
 
 impl InterpretedQuery {
+    /// Beside other conditions, a genre or a kind is one too: "horror movies after 9pm".
+    fn enforce_genres_and_kinds(&mut self, snapshot: &Snapshot) -> Result<(), TantivyError> {
+        for term in &self.words.required {
+            let text = term.text();
+            if is_genre(snapshot, &text)? {
+                self.words.genres.push(text);
+            }
+        }
+        if let Some(genre) = self.words.only_genre() {
+            self.name_filters.push(genre_filter(&snapshot.fields, genre));
+        }
+        if self.exact.kinds == 0 {
+            self.exact.kinds = named_kind_mask(snapshot, &self.words)?;
+        }
+        Ok(())
+    }
+
     /// Reports the dates of the text as they apply to one venue, so that they agree with its result.
     pub(crate) fn report_dates_at(&mut self, venue: u128) {
         let Some(zone) = self.exact.starts.zone_at(venue) else { return };
@@ -59,8 +93,12 @@ impl InterpretedQuery {
 pub(crate) enum Extraction {
     /// The text is plain words.
     Nothing,
-    /// Dates, prices, event kinds, and locations that are marked as such.
+    /// The text is plain words, except for its audience.
+    Audience,
+    /// Dates, times, audiences, prices, event kinds, and locations that are marked as such.
     Explicit,
+    /// Like `Explicit`, except in the chunks from `start` to before `end`, which are a name.
+    OutsideName { start: usize, end: usize },
     /// Also a [`BareCity`].
     WithBareCity,
 }
@@ -95,13 +133,23 @@ pub(crate) fn interpret_query(
         area: None,
         located: None,
         bare_city: None,
+        conditions: Conditions {
+            audience: scope.audience,
+            time_of_day: scope.time_of_day,
+            ..Conditions::default()
+        },
+        times: scope.time_of_day,
+        names: NamesInQuery::default(),
     };
     let readings = match extraction {
         Extraction::Nothing => Vec::new(),
-        Extraction::Explicit | Extraction::WithBareCity => {
-            asking.extract_constraints(now, &chunks, extraction)?
-        }
+        Extraction::Audience
+        | Extraction::Explicit
+        | Extraction::OutsideName { .. }
+        | Extraction::WithBareCity => asking.extract_constraints(now, &chunks, extraction)?,
     };
+    let namesake = asking.find_namesake(&chunks, &readings)?;
+    let condition_words = condition_words(&chunks, &readings);
     let mut taken = vec![None; chunks.len()];
     let mut has_understood = false;
     for reading in readings {
@@ -128,7 +176,11 @@ pub(crate) fn interpret_query(
     if words.required.is_empty() && could_be_name(&words.all) && is_name(snapshot, &words.all.join(" "))? {
         words.require(|_word| true);
     }
-    let mut interpreted = asking.finish(words, now, has_understood)?;
+    let mut interpreted =
+        InterpretedQuery { condition_words, namesake, ..asking.finish(words, now, has_understood)? };
+    if has_understood || scope.audience.is_some() || scope.time_of_day.is_some() {
+        interpreted.enforce_genres_and_kinds(snapshot)?;
+    }
     if let Some(events) = &scope.events {
         interpreted.tags.push(any_event_query(&snapshot.fields, events));
         if let Some(city) = &mut interpreted.bare_city {
@@ -136,6 +188,15 @@ pub(crate) fn interpret_query(
         }
     }
     Ok(interpreted)
+}
+
+fn condition_words(chunks: &[QueryChunk], spans: &[ConstraintSpan]) -> Vec<String> {
+    let is_condition = |span: &&ConstraintSpan| {
+        !span.meaning.is_location()
+            && !matches!(span.meaning, QueryConstraint::Kind(_) | QueryConstraint::Audience(_))
+    };
+    let words = spans.iter().filter(is_condition).flat_map(|span| folded_words(&chunks[span.chunks.clone()]));
+    words.filter(|word| !is_function_word(word)).collect()
 }
 
 /// The effect that an extracted constraint has on the query.
@@ -160,6 +221,10 @@ struct QueryInterpreter<'a> {
     /// The location named in the text.
     located: Option<ResolvedPlace>,
     bare_city: Option<BareCity>,
+    conditions: Conditions,
+    /// The times to filter by. Unlike `conditions`, this omits a part of the day that `dates` already enforces.
+    times: Option<TimeOfDay>,
+    names: NamesInQuery,
 }
 
 impl QueryInterpreter<'_> {
@@ -167,7 +232,7 @@ impl QueryInterpreter<'_> {
         PlaceResolver { country: self.query.country, near: self.query.near }
     }
 
-    /// Extracts locations, dates, prices and event kinds from the query text. If the text names a location,
+    /// Extracts the constraints from the query text. If the text names a location,
     /// dates use its time zone and amounts use its currency.
     fn extract_constraints(
         &mut self,
@@ -184,8 +249,18 @@ impl QueryInterpreter<'_> {
         // An invalid radius is rejected later, where it is applied.
         let radius_km = validate_radius(query.radius_km).unwrap_or(RADIUS_KM_DEFAULT);
         let gazetteer = IndexGazetteer { snapshot, reader, radius_km };
-        let all = constraints::parse_constraints(chunks, &habits, &gazetteer);
+        let mut all = constraints::parse_constraints(chunks, &habits, &gazetteer);
+        self.names = drop_times_and_audiences_in_names(snapshot, chunks, &mut all)?;
         let mut readings = drop_spans_in_names(snapshot, chunks, &all)?;
+        readings.retain(|reading| match extraction {
+            Extraction::Audience => matches!(reading.meaning, QueryConstraint::Audience(_)),
+            Extraction::OutsideName { start, end } => {
+                reading.chunks.end <= start || end <= reading.chunks.start
+            }
+            Extraction::Nothing | Extraction::Explicit | Extraction::WithBareCity => true,
+        });
+        constraints::add_leading_words(chunks, &mut readings);
+        self.combine_times(&readings);
         // A span is dropped if it is part of a name, as in "Chicago Tonight".
         if extraction == Extraction::WithBareCity && readings.len() == all.len() {
             self.bare_city = BareCity::find(&gazetteer, chunks, &readings)?;
@@ -200,6 +275,9 @@ impl QueryInterpreter<'_> {
             QueryConstraint::UnknownZip(_)
             | QueryConstraint::NearMe
             | QueryConstraint::Days(_)
+            | QueryConstraint::Time(_)
+            | QueryConstraint::Audience(_)
+            | QueryConstraint::Available
             | QueryConstraint::PriceMax(_)
             | QueryConstraint::Kind(_) => None,
         });
@@ -210,15 +288,62 @@ impl QueryInterpreter<'_> {
                 place.country.currency().filter(|_| query.currency_by_place).unwrap_or(query.currency);
             constraints::reparse_dates_and_prices(chunks, &habits, &mut readings);
         }
-        self.dates = readings.iter().find_map(|reading| {
+        self.dates = readings.iter_mut().find_map(|reading| {
             let QueryConstraint::Days(dates) = reading.meaning else { return None };
-            Some(StartFilter::per_zone(StartWindow::of_dates(dates, now), &self.scope.zones, |zone| {
+            let adjusted = |dates: TimeRange, zone: &TimeZone| TimeRange {
+                from: if dates.from == now { now } else { self.day_boundary(dates.from, zone) },
+                to: self.day_boundary(dates.to, zone),
+                ..dates
+            };
+            let default = adjusted(dates, habits.now.time_zone());
+            reading.meaning = QueryConstraint::Days(default);
+            Some(StartFilter::per_zone(StartWindow::of_dates(default, now), &self.scope.zones, |zone| {
                 let local = LocaleContext { now: now.to_zoned_datetime(zone.clone()), ..habits };
                 let there = constraints::parse_dates_at(chunks, reading.chunks.start, &local);
-                StartWindow::of_dates(there.unwrap_or(dates), now)
+                StartWindow::of_dates(there.map_or(default, |there| adjusted(there, zone)), now)
             }))
         });
         Ok(readings)
+    }
+
+    /// Combines the times in the text, as in "tonight before 9", unless the scope has its own.
+    fn combine_times(&mut self, readings: &[ConstraintSpan]) {
+        if self.times.is_some() {
+            return;
+        }
+        let part = readings.iter().find_map(|reading| {
+            if let QueryConstraint::Days(dates) = reading.meaning { dates.part } else { None }
+        });
+        let times = readings.iter().filter_map(|reading| {
+            if let QueryConstraint::Time(times) = reading.meaning { Some(times) } else { None }
+        });
+        self.times = times.reduce(TimeOfDay::narrowed_by);
+        self.conditions.time_of_day = part.into_iter().chain(self.times).reduce(TimeOfDay::narrowed_by);
+    }
+
+    fn day_boundary(&self, boundary: Timestamp, zone: &TimeZone) -> Timestamp {
+        self.times.map_or(boundary, |times| times.day_boundary(boundary, zone))
+    }
+
+    /// Returns the name that the whole query is, or else an ambiguous one within it. A bare city has its own rule.
+    fn find_namesake(
+        &self,
+        chunks: &[QueryChunk],
+        readings: &[ConstraintSpan],
+    ) -> Result<Option<Namesake>, TantivyError> {
+        let conditions =
+            readings.iter().filter(|reading| !matches!(reading.meaning, QueryConstraint::Kind(_)));
+        if conditions.count() == usize::from(self.bare_city.is_some()) {
+            return Ok(None);
+        }
+        let name = split_words(&self.query.text).join(" ");
+        if is_name(self.snapshot, &name)? {
+            return Ok(Some(Namesake { name, extraction: Extraction::Nothing }));
+        }
+        Ok(self.names.ambiguous.clone().map(|range| Namesake {
+            extraction: Extraction::OutsideName { start: range.start, end: range.end },
+            name: folded_words(&chunks[range]).join(" "),
+        }))
     }
 
     fn apply_constraint(&mut self, meaning: &QueryConstraint) -> Result<ConstraintEffect, SearchError> {
@@ -232,6 +357,16 @@ impl QueryInterpreter<'_> {
                 self.understood.dates = Some((span.from, span.to));
                 ConstraintEffect::Said
             }
+            QueryConstraint::Time(_) => ConstraintEffect::Said,
+            QueryConstraint::Audience(audience) => {
+                let youngest = self.conditions.audience.map_or(*audience, |other| other.youngest(*audience));
+                self.conditions.audience = self.scope.audience.or(Some(youngest));
+                ConstraintEffect::Said
+            }
+            QueryConstraint::Available => {
+                self.conditions.only_available = true;
+                ConstraintEffect::Said
+            }
             QueryConstraint::PriceMax(money) => {
                 if filters.price_max.is_none() {
                     self.understood.price_max = Some(*money);
@@ -239,7 +374,9 @@ impl QueryInterpreter<'_> {
                 ConstraintEffect::Said
             }
             QueryConstraint::NearMe => {
-                if let Some(point) = self.query.near {
+                let near = self.query.near.filter(|_point| !self.scope.is_near_guessed);
+                self.conditions.needs_location = near.is_none() && filters.place.is_none();
+                if let Some(point) = near {
                     let (label, others, radius_km) =
                         (String::new(), Vec::new(), validate_radius(self.query.radius_km)?);
                     self.set_location(ExtractedPlace {
@@ -312,14 +449,21 @@ impl QueryInterpreter<'_> {
         let explicit_dates = self.explicit_dates(now)?;
         if explicit_dates.is_some() {
             self.understood.dates = None;
+            self.conditions.time_of_day = self.times;
         }
         let dates = explicit_dates.or(self.dates);
         let days = dates.as_ref().and_then(StartFilter::day_tags);
         tags.extend(days.map(|days| any_tag_query(&self.snapshot.fields, days)));
         let price_max = filters.price_max.or(self.understood.price_max);
         let exact = ExactFilters {
-            kinds: filters.kinds.iter().fold(0, |bits, kind| bits | 1 << kind.code()),
-            needs_start: dates.is_some(),
+            kinds: kind_mask(filters.kinds.iter().copied()),
+            needs_start: dates.is_some() || self.times.is_some(),
+            clock: self.times.map(|times| ClockFilter {
+                times,
+                zones: Arc::clone(&self.scope.zones),
+                default_zone: query.zone.clone(),
+            }),
+            audience: self.conditions.audience,
             starts: dates.unwrap_or_else(|| StartFilter::everywhere(StartWindow::between(None, None, now))),
             area: self.area,
             price_max: price_max.map(|money| (money.currency.to_number(), money.minor)),
@@ -342,10 +486,14 @@ impl QueryInterpreter<'_> {
         Ok(InterpretedQuery {
             words,
             tags,
+            name_filters: self.names.filters,
             exact,
             order,
             understood: self.understood,
+            conditions: self.conditions,
             has_understood,
+            condition_words: Vec::new(),
+            namesake: None,
             bare_city,
         })
     }
@@ -354,8 +502,10 @@ impl QueryInterpreter<'_> {
     fn explicit_dates(&self, now: Timestamp) -> Result<Option<StartFilter>, Refusal> {
         let bounds_in = |zone: &TimeZone| {
             // The last representable days saturate to the maximum timestamp.
-            let start_of =
-                |day: Date| zone.to_timestamp(day.to_datetime(Time::midnight())).unwrap_or(Timestamp::MAX);
+            let start_of = |day: Date| {
+                let midnight = zone.to_timestamp(day.to_datetime(Time::midnight()));
+                midnight.map_or(Timestamp::MAX, |midnight| self.day_boundary(midnight, zone))
+            };
             let end_of = |day: Date| day.tomorrow().map_or(Timestamp::MAX, start_of);
             let from = self.scope.first_day.map(start_of).or(self.query.filters.from);
             (from, self.scope.last_day.map(end_of).or(self.query.filters.to))
@@ -373,7 +523,7 @@ impl QueryInterpreter<'_> {
         }
     }
 
-    /// Returns queries on the `tags` field for the kind, genre, venue, language and accessibility filters.
+    /// Returns queries on the `tags` field for the kind, genre, audience, venue, language and accessibility filters.
     fn filter_tag_queries(&self) -> Vec<Box<dyn TantivyQuery>> {
         let (fields, filters) = (&self.snapshot.fields, &self.query.filters);
         let mut tags = Vec::new();
@@ -382,6 +532,9 @@ impl QueryInterpreter<'_> {
         }
         if !filters.genres.is_empty() {
             tags.push(any_tag_query(fields, filters.genres.iter().map(|genre| tag::genre(genre))));
+        }
+        if self.conditions.audience.is_some_and(Audience::is_children) {
+            tags.push(any_tag_query(fields, [tag::CHILDREN.to_owned()]));
         }
         if let Some(venue) = filters.venue {
             tags.push(any_tag_query(fields, [tag::venue(venue)]));

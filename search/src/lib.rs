@@ -9,11 +9,11 @@
 //! A [`Query`](query::Query) has text and filters. These steps produce its [`Results`](query::Results):
 //!
 //! 1. [`text`] splits the input into words and quoted phrases. Any text within the length limit is valid.
-//! 2. `constraints` extracts locations, dates and prices, unless they are part of a name ("Midnight in
-//!    Paris").
+//! 2. `constraints` extracts locations, dates, times of day, audiences and prices, unless they are part of a name
+//!    ("Midnight in Paris").
 //! 3. `plan` searches all fields for each word and its synonyms. If nothing matches, it tries spelling
 //!    corrections and prefixes, and finally requires only some of the words.
-//! 4. `collector` checks each match against the exact dates, distance and price. It multiplies the text score
+//! 4. `collector` checks each match against the exact filters. It multiplies the text score
 //!    by factors for popularity, start time and distance, and keeps the best document of each event.
 //! 5. `search` selects a page of results and highlights the matching words.
 //!
@@ -37,9 +37,12 @@ pub mod matching;
 pub mod places;
 pub mod questions;
 
+mod age_rating;
 mod analysis;
+mod audience;
 mod general_words;
 mod synonyms;
+mod time_of_day;
 
 pub mod document;
 mod fingerprint;
@@ -60,7 +63,9 @@ mod cursor;
 mod expand;
 mod facets;
 mod interpret;
+mod named_kinds;
 mod names;
+mod namesakes;
 mod plan;
 mod query_words;
 mod scope;

@@ -1,12 +1,19 @@
-//! Recognizes indexed names in a query, so that their words are not taken for a location, date or price.
+//! Recognizes indexed names in a query, so that their words are not taken for conditions.
 
-use tantivy::query::{EnableScoring, PhraseQuery, Query as TantivyQuery, TermQuery};
+use std::ops::Range;
+
+use tantivy::query::{
+    BooleanQuery, ConstScoreQuery, EnableScoring, PhraseQuery, Query as TantivyQuery, TermQuery,
+};
 use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{TERMINATED, TantivyError, Term};
 
-use crate::analysis::stem;
-use crate::constraints::{ConstraintSpan, QueryConstraint};
+use crate::analysis::{split_words, stem};
+use crate::constraints::{ConstraintSpan, QueryConstraint, is_leading_word};
+use crate::general_words::is_general_word;
 use crate::index::Snapshot;
+use crate::schema::{Fields, tag};
+use crate::synonyms;
 use crate::text::QueryChunk;
 
 /// Minimum length of a phrase, in words, that counts as a name if it occurs in a title.
@@ -23,6 +30,61 @@ pub(crate) fn is_in_a_name(snapshot: &Snapshot, words: &[String]) -> Result<bool
         || has_phrase(snapshot, snapshot.fields.people, words)?)
 }
 
+/// Like [`is_in_a_name`], and also looks in the names of venues.
+pub(crate) fn is_in_any_name(snapshot: &Snapshot, words: &[String]) -> Result<bool, TantivyError> {
+    Ok(is_in_a_name(snapshot, words)? || has_phrase(snapshot, snapshot.fields.venue, words)?)
+}
+
+/// Returns whether folded words, or a synonym, are the genre of an event.
+pub(crate) fn is_genre(snapshot: &Snapshot, words: &str) -> Result<bool, TantivyError> {
+    for genre in synonyms::lookup(words).map(tag::genre).chain([tag::genre(words)]) {
+        if snapshot.searcher.doc_freq(&Term::from_field_text(snapshot.fields.tags, &genre))? > 0 {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Matches the documents whose whole title, or one of whose performers, is `name`. It does not affect the score.
+pub(crate) fn whole_name_filter(fields: &Fields, name: &str) -> Box<dyn TantivyQuery> {
+    without_score(Box::new(TermQuery::new(
+        Term::from_field_text(fields.name, name),
+        IndexRecordOption::Basic,
+    )))
+}
+
+/// Matches the documents that have all words in their title and performers, or all in their genres: "free jazz".
+pub(crate) fn words_in_name_filter(fields: &Fields, words: &[String]) -> Box<dyn TantivyQuery> {
+    let all_in = |fields: &[Field]| -> Box<dyn TantivyQuery> {
+        Box::new(BooleanQuery::intersection(
+            words.chunks(1).map(|word| phrase_filter(fields, word)).collect(),
+        ))
+    };
+    without_score(Box::new(BooleanQuery::union(vec![
+        all_in(&[fields.title, fields.people]),
+        all_in(&[fields.genres]),
+    ])))
+}
+
+/// Matches the documents that have a genre, or its words in a name. A description that mentions jazz makes no jazz concert.
+pub(crate) fn genre_filter(fields: &Fields, genre: &str) -> Box<dyn TantivyQuery> {
+    let mut queries =
+        vec![phrase_filter(&[fields.genres, fields.title, fields.people, fields.venue], &split_words(genre))];
+    queries.extend(synonyms::lookup(genre).map(|synonym| phrase_query(fields.genres, &split_words(synonym))));
+    without_score(Box::new(BooleanQuery::union(queries)))
+}
+
+/// Matches the documents that have a phrase in one of `fields`. It does not affect the score.
+pub(crate) fn phrase_filter(fields: &[Field], words: &[String]) -> Box<dyn TantivyQuery> {
+    without_score(Box::new(BooleanQuery::union(
+        fields.iter().map(|field| phrase_query(*field, words)).collect(),
+    )))
+}
+
+fn without_score(query: Box<dyn TantivyQuery>) -> Box<dyn TantivyQuery> {
+    Box::new(ConstScoreQuery::new(query, 0.0))
+}
+
 /// `words` must not be empty.
 pub(crate) fn phrase_query(field: Field, words: &[String]) -> Box<dyn TantivyQuery> {
     let term = |word: &String| Term::from_field_text(field, &stem(word));
@@ -36,6 +98,96 @@ pub(crate) fn folded_words(chunks: &[QueryChunk]) -> Vec<String> {
     chunks.iter().flat_map(|chunk| chunk.words.iter().cloned()).collect()
 }
 
+/// The names in which a query's words for a time or an audience occur.
+#[derive(Default)]
+pub(crate) struct NamesInQuery {
+    /// Results must have these names. Otherwise "Family Plot" would find any thriller about a family.
+    pub(crate) filters: Vec<Box<dyn TantivyQuery>>,
+    /// The chunks of a whole name that also makes sense as a condition: "Kid Rock", "Late Night Jazz", "The Family Man".
+    pub(crate) ambiguous: Option<Range<usize>>,
+}
+
+/// Removes the times and audiences that form a part of a name with the nearest search word: "Children of Men".
+pub(crate) fn drop_times_and_audiences_in_names(
+    snapshot: &Snapshot,
+    chunks: &[QueryChunk],
+    spans: &mut Vec<ConstraintSpan>,
+) -> Result<NamesInQuery, TantivyError> {
+    let all = std::mem::take(spans);
+    let is_search_word = |at: &usize| {
+        let word = chunks[*at].words.join(" ");
+        let is_condition = all.iter().any(|span| span.chunks.contains(at) && !span.meaning.is_location());
+        !is_condition
+            && !is_general_word(&word)
+            && !is_leading_word(&word)
+            && synonyms::kind_matched_by(&word).is_none()
+    };
+    let mut names = NamesInQuery::default();
+    'spans: for span in &all {
+        if span.meaning.is_time_or_audience() {
+            if is_title_word_alone(snapshot, chunks)? {
+                continue;
+            }
+            let Range { start, end } = span.chunks;
+            let whole_name = whole_name_around(snapshot, chunks, span, &all)?;
+            let is_for_children =
+                matches!(span.meaning, QueryConstraint::Audience(audience) if audience.is_children());
+            let before = (0..start).rfind(is_search_word).map(|at| (at, at..end));
+            let behind = (end..chunks.len()).find(is_search_word).map(|at| (at, start..at + 1));
+            for (neighbor, range) in before.into_iter().chain(behind) {
+                let words = folded_words(&chunks[range]);
+                // "Family Christmas" is too little of "A Dysfunctional Family Christmas" to give up the audience.
+                let is_enough = !is_for_children
+                    || whole_name.as_ref().is_some_and(|name| name.contains(&neighbor))
+                    || neighbor >= end && words.len() >= TITLE_PHRASE_WORDS_MIN
+                    || is_name(snapshot, &format!("the {}", words.join(" ")))?;
+                if is_enough
+                    && !is_genre(snapshot, &chunks[neighbor].words.join(" "))?
+                    && is_in_any_name(snapshot, &words)?
+                {
+                    let fields = &snapshot.fields;
+                    names.filters.push(phrase_filter(&[fields.title, fields.people, fields.venue], &words));
+                    continue 'spans;
+                }
+            }
+            names.ambiguous = names.ambiguous.take().or(whole_name);
+        }
+        spans.push(span.clone());
+    }
+    Ok(names)
+}
+
+/// On its own, "midnight" more often begins a title than asks for a time.
+fn is_title_word_alone(snapshot: &Snapshot, chunks: &[QueryChunk]) -> Result<bool, TantivyError> {
+    let [chunk] = chunks else { return Ok(false) };
+    let is_ambiguous = matches!(&*chunk.unquoted_text(), "midnight" | "noon" | "mitternacht" | "medianoche");
+    Ok(is_ambiguous && is_in_a_name(snapshot, &chunk.words)?)
+}
+
+/// Returns the chunks of a whole name that contains `span` and a word outside all spans.
+fn whole_name_around(
+    snapshot: &Snapshot,
+    chunks: &[QueryChunk],
+    span: &ConstraintSpan,
+    all: &[ConstraintSpan],
+) -> Result<Option<Range<usize>>, TantivyError> {
+    for from in 0..=span.chunks.start {
+        // "Movies for little children" does not ask for "Little Children".
+        let is_for_people = from > 0
+            && matches!(&*chunks[from - 1].unquoted_text(), "for" | "with" | "fur" | "mit" | "para" | "con");
+        for to in (span.chunks.end..=chunks.len()).rev() {
+            let has_own_word = (from..to).any(|at| {
+                let is_leading = is_for_people && is_leading_word(&chunks[at].unquoted_text());
+                !is_leading && !all.iter().any(|other| other.chunks.contains(&at))
+            });
+            if has_own_word && is_name(snapshot, &folded_words(&chunks[from..to]).join(" "))? {
+                return Ok(Some(from..to));
+            }
+        }
+    }
+    Ok(None)
+}
+
 /// Returns the extracted constraints that are not part of an indexed name. For example, drops the location in
 /// "Midnight in Paris".
 pub(crate) fn drop_spans_in_names(
@@ -45,8 +197,7 @@ pub(crate) fn drop_spans_in_names(
 ) -> Result<Vec<ConstraintSpan>, TantivyError> {
     let mut said = Vec::new();
     for reading in all {
-        let is_kind = |reading: &ConstraintSpan| matches!(reading.meaning, QueryConstraint::Kind(_));
-        if is_kind(reading) {
+        if matches!(reading.meaning, QueryConstraint::Kind(_)) || reading.meaning.is_time_or_audience() {
             said.push(reading.clone());
             continue;
         }

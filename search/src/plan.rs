@@ -116,10 +116,14 @@ impl<'a> Planner<'a> {
             self.words.all.iter().for_each(|word| wanted.add_word(word));
         }
         let mut units = Vec::new();
+        let mut genres = Vec::new();
         let last = self.words.required.len().saturating_sub(1);
         for (nth, unit) in self.words.required.iter().enumerate() {
             let is_open = self.words.is_last_open && nth == last;
             if let Some(query) = self.required_term_query(unit, effort, is_open, &mut wanted)? {
+                if effort == MatchStrictness::Partial && self.words.genres.contains(&unit.text()) {
+                    genres.push(query.box_clone());
+                }
                 units.push(query);
             }
         }
@@ -134,6 +138,9 @@ impl<'a> Planner<'a> {
             return Ok(None);
         }
         let mut clauses: Vec<Clause> = Vec::new();
+        if !genres.is_empty() {
+            clauses.push((Occur::Must, disjunction_max(genres)));
+        }
         match effort {
             MatchStrictness::Strict | MatchStrictness::Tolerant | MatchStrictness::Fuzzy => {
                 clauses.extend(units.into_iter().map(|unit| (Occur::Must, unit)));
@@ -214,7 +221,7 @@ impl<'a> Planner<'a> {
             queries.push(self.term_query(*field, text, COMPOUND_WEIGHT));
             wanted.add_word(text);
         }
-        if is_stretched {
+        if is_stretched && !self.words.genres.contains(word) {
             queries.extend(
                 synonyms::misspelled_kind(word).filter(|_| !is_known).map(|kind| self.kind_query(kind)),
             );
@@ -261,10 +268,10 @@ impl<'a> Planner<'a> {
         queries.extend(self.synonym_queries(word));
         if let Some(kind) = synonyms::kind_matched_by(word) {
             queries.push(self.kind_query(kind));
-            queries.push(self.term_query(self.fields.tags, &tag::genre(kind.word()), GENRES_WEIGHT));
+            queries.push(self.tag_query(&tag::genre(kind.word()), GENRES_WEIGHT));
         }
         if let Some(country) = country_named(word) {
-            queries.push(self.term_query(self.fields.tags, &tag::country(country.code()), CITY_WEIGHT));
+            queries.push(self.tag_query(&tag::country(country.code()), CITY_WEIGHT));
         }
         disjunction_max(queries)
     }
@@ -276,7 +283,7 @@ impl<'a> Planner<'a> {
         let mut queries: Vec<_> = words.collect();
         queries.push(self.term_query(self.fields.words, word, GENRES_WEIGHT));
         // Of two kinds, as in "music festivals", the rarer one scores higher.
-        let by_rarity = self.term_query(self.fields.tags, &tag::kind(kind), TITLE_WEIGHT);
+        let by_rarity = self.tag_query(&tag::kind(kind), TITLE_WEIGHT);
         queries.push(Box::new(BooleanQuery::intersection(vec![self.kind_query(kind), by_rarity])));
         disjunction_max(queries)
     }
@@ -389,6 +396,19 @@ impl<'a> Planner<'a> {
 
     fn kind_query(&self, kind: Kind) -> Box<dyn TantivyQuery> {
         Box::new(ConstScoreQuery::new(self.term_query(self.fields.tags, &tag::kind(kind), 1.0), KIND_SCORE))
+    }
+
+    /// Scores a tag by its rarity alone. BM25 would penalize a long run, which has a tag for each of its days.
+    fn tag_query(&self, tag: &str, weight: f32) -> Box<dyn TantivyQuery> {
+        let term = Term::from_field_text(self.fields.tags, tag);
+        // If the index is unreadable, running the query reports that.
+        let tagged = self.snapshot.searcher.doc_freq(&term).unwrap_or(0) as f32;
+        let others = (self.snapshot.searcher.num_docs() as f32 - tagged).max(0.0);
+        let rarity = ((others + 0.5) / (tagged + 0.5)).ln_1p();
+        Box::new(ConstScoreQuery::new(
+            Box::new(TermQuery::new(term, IndexRecordOption::Basic)),
+            weight * rarity,
+        ))
     }
 
     fn field_weights(&self) -> [(Field, f32); 6] {

@@ -8,12 +8,14 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
+pub use crate::audience::Audience;
 #[doc(hidden)]
 pub use crate::compat::query::*;
 pub use crate::constraints::{Money, parse_amount};
 use crate::document::{Accessibility, Currency, DocumentKey, Kind, PriceRange, VenueLocation};
 use crate::places::{Country, Locality, LocalitySource, Point, ResolvedPlace, UnknownZip, Zip};
 use crate::text::QueryTooLong;
+pub use crate::time_of_day::TimeOfDay;
 pub use crate::venue_days::VenueZones;
 
 /// Maximum number of results per page.
@@ -94,6 +96,12 @@ pub struct Scope {
     pub first_day: Option<Date>,
     /// The last day at the venue, inclusive. It overrides [`Filters::to`].
     pub last_day: Option<Date>,
+    /// The audience that events must suit. It overrides one in the text.
+    pub audience: Option<Audience>,
+    /// The start times at the venue. They override those in the text.
+    pub time_of_day: Option<TimeOfDay>,
+    /// Whether [`Query::near`] is only a guess, which must not answer "near me".
+    pub is_near_guessed: bool,
 }
 
 /// Conditions that every result must meet. Empty or `None` fields are ignored.
@@ -200,13 +208,33 @@ pub enum SearchError {
 pub struct SearchOutcome {
     /// The matches of the whole query.
     pub results: Results,
-    /// If the query has a location or date and its words match nothing, up to one page of events that pass all filters.
+    /// If the query has a location, date, time or audience and its words match nothing, up to one page of events that
+    /// pass all filters.
     pub alternatives: Vec<Hit>,
+    /// The rest of [`Results::understood`].
+    pub conditions: Conditions,
+}
+
+/// The conditions of a search beyond its [`QueryInterpretation`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[non_exhaustive]
+pub struct Conditions {
+    /// The audience, from the text or the scope.
+    pub audience: Option<Audience>,
+    /// The start times, from the text or the scope.
+    pub time_of_day: Option<TimeOfDay>,
+    /// Whether the text excludes sold-out performances. The caller applies this with its availability check.
+    pub only_available: bool,
+    /// Whether the text asks for "near me" although the user's location is unknown. Results are then from anywhere.
+    pub needs_location: bool,
+    /// Whether nothing met the conditions in the text, so that their words were searched as text. An audience is never
+    /// dropped in this way.
+    pub are_searched_as_words: bool,
 }
 
 impl From<Results> for SearchOutcome {
     fn from(results: Results) -> Self {
-        Self { results, alternatives: Vec::new() }
+        Self { results, alternatives: Vec::new(), conditions: Conditions::default() }
     }
 }
 

@@ -18,6 +18,8 @@ pub(crate) struct QueryWords {
     pub(crate) optional: Vec<String>,
     /// Kinds that raise the score.
     pub(crate) kinds: Vec<Kind>,
+    /// Required words that name a genre in a query with conditions. They are never corrected, and a partial match needs one.
+    pub(crate) genres: Vec<String>,
     /// All typed words, in order.
     pub(crate) all: Vec<String>,
     /// Whether the last required word ends the query, so that the user may still be typing it.
@@ -32,6 +34,16 @@ pub(crate) enum RequiredTerm {
     Compound(Vec<String>),
     /// A quoted phrase, or text in a script without spaces.
     Phrase(Vec<String>),
+}
+
+impl RequiredTerm {
+    /// Returns the folded words, joined by spaces.
+    pub(crate) fn text(&self) -> String {
+        match self {
+            Self::Word(word) => word.clone(),
+            Self::Compound(words) | Self::Phrase(words) => words.join(" "),
+        }
+    }
 }
 
 /// Returns whether a chunk is in a script without spaces.
@@ -50,14 +62,16 @@ fn is_ticket_quantity(number: &QueryChunk, unit: &QueryChunk) -> bool {
     is_number
         && matches!(
             &*unit.unquoted_text(),
-            "ticket" | "tickets" | "seats" | "karten" | "entradas" | "boletos"
+            "ticket"
+                | "tickets"
+                | "seats"
+                | "karten"
+                | "entradas"
+                | "boletos"
+                | "adults"
+                | "erwachsene"
+                | "adultos"
         )
-}
-
-/// Recognizes "8pm". It is not a filter, because a show at 8:15 is as good.
-fn is_hour(chunk: &QueryChunk) -> bool {
-    let text = chunk.unquoted_text();
-    text.strip_suffix("pm").or(text.strip_suffix("am")).is_some_and(|hour| hour.parse::<u8>().is_ok())
 }
 
 impl QueryWords {
@@ -68,7 +82,6 @@ impl QueryWords {
         for (at, (chunk, kind)) in chunks.iter().enumerate() {
             let is_quantity = chunks.get(at + 1).is_some_and(|(next, _)| is_ticket_quantity(chunk, next));
             let is_aside = is_quantity
-                || is_hour(chunk)
                 || words.all.last().is_some_and(|before| is_general_after(before, &chunk.unquoted_text()));
             words.all.extend(chunk.words.iter().cloned());
             words.kinds.extend(kind);
@@ -125,6 +138,14 @@ impl QueryWords {
             RequiredTerm::Word(word) => synonyms::kind_matched_by(word).is_none(),
             RequiredTerm::Compound(_) | RequiredTerm::Phrase(_) => true,
         })
+    }
+
+    /// Returns the only search term if it is a genre. In "a movie about jazz", it is a subject instead.
+    pub(crate) fn only_genre(&self) -> Option<&str> {
+        let [term] = &self.required[..] else { return None };
+        let is_subject = self.all.iter().any(|word| matches!(word.as_str(), "about" | "uber" | "sobre"));
+        let is_genre = self.has_search_words() && !is_subject && !matches!(term, RequiredTerm::Phrase(_));
+        self.genres.first().filter(|_genre| is_genre).map(String::as_str)
     }
 
     /// Returns how many required terms a partial match needs: half, or a third in a sentence, which has many incidental

@@ -8,8 +8,6 @@
 //! - Fast fields: all others. They provide the exact check after tags have narrowed the candidates.
 //! - Stored fields: the texts returned in results.
 
-use std::ops::Range;
-
 use jiff::Timestamp;
 use tantivy::TantivyDocument;
 use tantivy::schema::{
@@ -21,15 +19,16 @@ use tantivy::tokenizer::RAW_TOKENIZER_NAME;
 use crate::analysis::{
     PLAIN_ANALYZER, PREFIX_ANALYZER, PROSE_ANALYZER, STEMMED_ANALYZER, SUFFIX_ANALYZER, split_words,
 };
+use crate::audience::{Audience, CHILD_AGE_MAX, Suitability};
 use crate::document::{
-    Accessibility, Currency, DESCRIPTION_CHARS_MAX, Document, DocumentKey, Kind, LIST_ITEMS_MAX,
-    NAME_CHARS_MAX, START_TIMES_MAX, VenueLocation,
+    Accessibility, Currency, DESCRIPTION_CHARS_MAX, Document, DocumentExtension, DocumentKey, Kind,
+    LIST_ITEMS_MAX, NAME_CHARS_MAX, START_TIMES_MAX, VenueLocation,
 };
 use crate::fold::fold;
 use crate::places::{Point, PostalCode, state_name};
 
 /// Increment this whenever the fields or the analysis change. An index with another version is rebuilt.
-pub(crate) const SCHEMA_VERSION: u32 = 5;
+pub(crate) const SCHEMA_VERSION: u32 = 6;
 
 /// Unit of stored coordinates, in degrees: about one meter.
 pub(crate) const COORDINATE_UNIT_DEG: f64 = 1e-5;
@@ -68,6 +67,7 @@ pub(crate) struct Fields {
     currency: Field,
     language: Field,
     accessibility: Field,
+    suitability: Field,
     popularity: Field,
     rating: Field,
     fingerprint: Field,
@@ -93,6 +93,7 @@ pub(crate) mod fast {
     pub(crate) const CURRENCY: &str = "currency";
     pub(crate) const LANGUAGE: &str = "language";
     pub(crate) const ACCESSIBILITY: &str = "accessibility";
+    pub(crate) const SUITABILITY: &str = "suitability";
     pub(crate) const POPULARITY: &str = "popularity";
     pub(crate) const RATING: &str = "rating";
     pub(crate) const FINGERPRINT: &str = "fingerprint";
@@ -137,6 +138,7 @@ pub(crate) fn build_schema() -> (Schema, Fields) {
         currency: s.add_u64_field(fast::CURRENCY, FAST),
         language: s.add_u64_field(fast::LANGUAGE, FAST),
         accessibility: s.add_u64_field(fast::ACCESSIBILITY, FAST),
+        suitability: s.add_u64_field(fast::SUITABILITY, FAST),
         popularity: s.add_u64_field(fast::POPULARITY, FAST),
         rating: s.add_u64_field(fast::RATING, FAST),
         fingerprint: s.add_u64_field(fast::FINGERPRINT, FAST),
@@ -166,6 +168,8 @@ pub(crate) mod tag {
 
     /// Marks documents that can match on a day without a start.
     pub(crate) const LATE_SALE: &str = "late-sale";
+    /// Marks events that suit a child of some age.
+    pub(crate) const CHILDREN: &str = "children";
 
     /// Size of a geographic grid cell, in degrees of latitude and longitude.
     pub(crate) const GRID_CELL_DEG: f64 = 0.5;
@@ -283,12 +287,12 @@ impl Fields {
     pub(crate) fn build_document(
         &self,
         document: &Document,
-        late_sales: &[Range<Timestamp>],
+        extension: &DocumentExtension,
     ) -> TantivyDocument {
         let mut d = TantivyDocument::new();
         d.add_bytes(self.key, &document.key.to_bytes());
         d.add_bytes(self.group, &document.key.to_bytes()[..17]);
-        d.add_u64(self.fingerprint, document.fingerprint_with(late_sales));
+        d.add_u64(self.fingerprint, document.fingerprint_extended(extension));
         d.add_u64(self.group_high, (document.key.id >> 64) as u64);
         d.add_u64(self.group_low, document.key.id as u64);
         if document.key.at != 0 {
@@ -298,11 +302,16 @@ impl Fields {
         self.add_text_fields(document, &mut d);
         self.add_tags(document, &mut d);
         self.add_numeric_fields(document, &mut d);
-        for period in late_sales.iter().take(START_TIMES_MAX) {
+        let suitability = Suitability::of(document, &extension.age_rating);
+        d.add_u64(self.suitability, suitability.to_number());
+        if suitability.suits(Audience::Aged(CHILD_AGE_MAX)) {
+            d.add_text(self.tags, tag::CHILDREN);
+        }
+        for period in extension.late_sales.iter().take(START_TIMES_MAX) {
             d.add_i64(self.late_starts, period.start.as_second());
             d.add_i64(self.late_ends, period.end.as_second());
         }
-        if !late_sales.is_empty() {
+        if !extension.late_sales.is_empty() {
             d.add_text(self.tags, tag::LATE_SALE);
         }
         d

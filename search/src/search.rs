@@ -7,17 +7,23 @@ use jiff::Timestamp;
 use tantivy::query::Query as TantivyQuery;
 use tantivy::{DocAddress, TantivyDocument, TantivyError};
 
-use crate::collector::{AvailabilityCheck, GroupedResults, RankedDocument, ResultCollector, collect_matches};
+use crate::collector::{
+    AvailabilityCheck, ExactFilters, GroupedResults, RankedDocument, ResultCollector, collect_matches,
+};
 use crate::columns::ResultId;
 use crate::cursor::{Cursor, Rank, query_fingerprint};
 use crate::document::DocumentKey;
 use crate::facets::{self, CityFacetCollector};
 use crate::index::{Index, Snapshot};
 use crate::interpret::{Extraction, InterpretedQuery, interpret_query};
+use crate::named_kinds::kind_mask;
+use crate::names::words_in_name_filter;
+use crate::namesakes::{add_namesakes, lift_undated_namesakes};
 use crate::plan::{Planner, with_tag_filters};
 use crate::query::{
     Hit, MatchStrictness, PAGE_SIZE_MAX, Query, Refusal, Results, Scope, SearchError, SearchOutcome,
 };
+use crate::query_words::RequiredTerm;
 use crate::snippet::Highlighter;
 
 /// If a strict search finds fewer results than this, it is repeated with spelling corrections for words that
@@ -76,23 +82,14 @@ impl Index {
             None => query.now,
         };
         let (mut asked, mut found) = interpret_and_match(&snapshot, query, scope, now, is_available)?;
-        // "Saturday Night" could be a title, but "events tonight" asks only for a date.
-        let could_be_name = asked.words.is_empty() || asked.words.has_search_words();
+        add_namesakes(&snapshot, query, scope, now, is_available, &mut asked, &mut found)?;
         if found.groups.is_empty()
-            && asked.has_understood
-            && could_be_name
-            && query.text.contains(char::is_whitespace)
+            && let Some(literal) = match_literally(&snapshot, query, scope, now, is_available, &asked)?
         {
-            // An extracted location or date may have been meant literally, so retry with plain words.
-            let mut literally = interpret_query(&snapshot, query, scope, now, Extraction::Nothing)?;
-            literally.words.require_constraints_of(&asked.words);
-            let other = find_matches(&snapshot, query, &literally, is_available)?;
-            if !other.groups.is_empty()
-                && other.effort == MatchStrictness::Strict
-                && literally.words.has_search_words()
-            {
-                (asked, found) = (literally, other);
-            }
+            (asked, found) = literal;
+        }
+        if found.groups.values().any(RankedDocument::is_undated) {
+            lift_undated_namesakes(&snapshot, &asked, &mut found.groups)?;
         }
         let facets = match found.cities {
             Some(cities) => Some(facets::count_facets(&snapshot, &found.groups, cities)?),
@@ -121,7 +118,7 @@ impl Index {
             did_you_mean: found.did_you_mean.filter(|_text| scope.events.is_none()),
             next,
         };
-        Ok(SearchOutcome { results, alternatives })
+        Ok(SearchOutcome { results, alternatives, conditions: asked.conditions })
     }
 }
 
@@ -147,13 +144,17 @@ fn cursor_fingerprint_input(scope: &Scope, query: &Query) -> String {
     let zone = zone.iana_name();
     let days = [scope.first_day, scope.last_day];
     let days = if days == [None, None] { String::new() } else { format!(" {days:?}") };
-    format!("{text:?} {understand} {zone:?} {near:?} {currency:?} {reader:?} {filters:?} {sort:?}{days}")
+    let audience = scope.audience.map(|audience| format!(" {audience}")).unwrap_or_default();
+    let times = scope.time_of_day.map(|times| format!(" {times}")).unwrap_or_default();
+    format!(
+        "{text:?} {understand} {zone:?} {near:?} {currency:?} {reader:?} {filters:?} {sort:?}{days}{audience}{times}"
+    )
 }
 
 /// All results of a query, before pagination.
-struct QueryMatches {
-    groups: GroupedResults,
-    effort: MatchStrictness,
+pub(crate) struct QueryMatches {
+    pub(crate) groups: GroupedResults,
+    pub(crate) effort: MatchStrictness,
     did_you_mean: Option<String>,
     wanted: Highlighter,
     /// Present only if facets were requested.
@@ -193,8 +194,43 @@ fn interpret_and_match(
     Ok((asked, found))
 }
 
+/// Retries a query that found nothing with its conditions as plain words, because they may have been meant literally.
+/// The audience stays a condition.
+fn match_literally(
+    snapshot: &Snapshot,
+    query: &Query,
+    scope: &Scope,
+    now: Timestamp,
+    is_available: Option<AvailabilityCheck<'_>>,
+    asked: &InterpretedQuery,
+) -> Result<Option<(InterpretedQuery, QueryMatches)>, SearchError> {
+    // "In Paris" could be part of a title, but "events tonight" and "after midnight" ask only for a time.
+    let could_be_name =
+        asked.words.has_search_words() || asked.words.is_empty() && asked.condition_words.is_empty();
+    if !asked.has_understood || !could_be_name || !query.text.contains(char::is_whitespace) {
+        return Ok(None);
+    }
+    let extraction =
+        if asked.conditions.audience.is_some() { Extraction::Audience } else { Extraction::Nothing };
+    let mut literally = interpret_query(snapshot, query, scope, now, extraction)?;
+    literally.words.require_constraints_of(&asked.words);
+    literally.conditions.are_searched_as_words = true;
+    // A description can name the place of a story, but its "tonight" or "free" does not make the event a match.
+    if !asked.condition_words.is_empty() {
+        let terms: Vec<String> = asked.words.required.iter().map(RequiredTerm::text).collect();
+        let mut words = asked.condition_words.clone();
+        words.extend(terms.iter().flat_map(|term| term.split(' ')).map(str::to_owned));
+        literally.name_filters.push(words_in_name_filter(&snapshot.fields, &words));
+    }
+    let found = find_matches(snapshot, query, &literally, is_available)?;
+    let is_match = !found.groups.is_empty()
+        && found.effort == MatchStrictness::Strict
+        && literally.words.has_search_words();
+    Ok(is_match.then_some((literally, found)))
+}
+
 /// Runs the query, relaxing it step by step (see [`MatchStrictness`]) until it finds enough results.
-fn find_matches(
+pub(crate) fn find_matches(
     snapshot: &Snapshot,
     query: &Query,
     asked: &InterpretedQuery,
@@ -202,7 +238,7 @@ fn find_matches(
 ) -> Result<QueryMatches, TantivyError> {
     let run = |text: Option<Box<dyn TantivyQuery>>| {
         let mut cities = query.facets.then(CityFacetCollector::default);
-        let tags = asked.tags.iter().map(|tag| tag.box_clone()).collect();
+        let tags = asked.tags.iter().chain(&asked.name_filters).map(|tag| tag.box_clone()).collect();
         let groups = collect_matches(
             snapshot,
             &*with_tag_filters(text, tags),
@@ -256,7 +292,8 @@ fn find_matches(
     Ok(found)
 }
 
-/// Returns the events at the query's location and dates, whatever its words. Returns none if it has neither.
+/// Returns the events that meet the query's conditions, whatever its words. Returns none unless it has a location, date,
+/// time or audience.
 fn find_alternatives(
     snapshot: &Snapshot,
     query: &Query,
@@ -264,7 +301,9 @@ fn find_alternatives(
     is_available: Option<AvailabilityCheck<'_>>,
 ) -> Result<Vec<Hit>, TantivyError> {
     let has_location = asked.exact.area.is_some() || query.filters.place.is_some();
-    if asked.words.required.is_empty() || !(has_location || asked.exact.needs_start) {
+    if asked.words.required.is_empty()
+        || !(has_location || asked.exact.needs_start || asked.exact.audience.is_some())
+    {
         return Ok(Vec::new());
     }
     let plan = Planner::new(snapshot, &asked.words.to_general())?.plan(MatchStrictness::Strict)?;
@@ -272,7 +311,7 @@ fn find_alternatives(
     let groups = collect_matches(
         snapshot,
         &*with_tag_filters(plan.map(|plan| plan.query), tags),
-        &asked.exact,
+        &ExactFilters { kinds: kind_mask(query.filters.kinds.iter().copied()), ..asked.exact.clone() },
         asked.order,
         is_available,
         ResultCollector::top_n(query.limit),

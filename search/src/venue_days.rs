@@ -1,4 +1,4 @@
-//! Applies a query's dates in each venue's own time zone, so that "Monday" is Monday at the venue.
+//! Applies a query's dates and times in each venue's own time zone, so that "Monday" is Monday at the venue.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -8,6 +8,7 @@ use jiff::tz::TimeZone;
 
 use crate::constraints::TimeRange;
 use crate::schema::tag;
+use crate::time_of_day::TimeOfDay;
 
 /// Maximum length, in days, of a date range that is prefiltered with one index term per day. Longer ranges
 /// use only the exact per-document check.
@@ -32,6 +33,27 @@ impl FromIterator<(u128, TimeZone)> for VenueZones {
             }
         }
         zones
+    }
+}
+
+impl VenueZones {
+    fn get(&self, venue: u128) -> Option<&TimeZone> {
+        self.distinct.get(*self.positions.get(&venue)?)
+    }
+}
+
+/// A query's time of day, on the clock of each venue.
+#[derive(Debug, Clone)]
+pub(crate) struct ClockFilter {
+    pub(crate) times: TimeOfDay,
+    pub(crate) zones: Arc<VenueZones>,
+    /// For venues whose zone is unknown.
+    pub(crate) default_zone: TimeZone,
+}
+
+impl ClockFilter {
+    pub(crate) fn zone_at(&self, venue: u128) -> &TimeZone {
+        self.zones.get(venue).unwrap_or(&self.default_zone)
     }
 }
 
@@ -96,8 +118,7 @@ impl StartFilter {
 
     /// Returns the zone in which the dates were applied to a venue, unless that is the query's default.
     pub(crate) fn zone_at(&self, venue: u128) -> Option<&TimeZone> {
-        let zones = self.zones.as_ref()?;
-        zones.distinct.get(*zones.positions.get(&venue)?)
+        self.zones.as_ref()?.get(venue)
     }
 
     /// Returns tags of which every match has one, or `None` if there would be too many.

@@ -10,7 +10,7 @@ use tantivy::{IndexWriter, TantivyError, Term};
 
 #[doc(hidden)]
 pub use crate::compat::writer::*;
-use crate::document::{Document, DocumentKey, EntityClass};
+use crate::document::{Document, DocumentExtension, DocumentKey, EntityClass};
 use crate::index::{Generation, IndexError, SharedIndexState, encode_commit_payload};
 
 /// A rebuild reports progress at this interval, in documents.
@@ -56,8 +56,7 @@ impl Writer {
         self.put_with_late_sales(document, &[])
     }
 
-    /// Like [`put`](Self::put). Each late sale lasts from one of the document's starts to its end of sales. Until then,
-    /// searches from the current time on still find that start.
+    /// Like [`put`](Self::put), with [late sales](DocumentExtension::late_sales).
     ///
     /// # Errors
     /// The same as for [`put`](Self::put).
@@ -66,8 +65,20 @@ impl Writer {
         document: &Document,
         late_sales: &[Range<Timestamp>],
     ) -> Result<(), IndexError> {
+        self.put_extended(document, &DocumentExtension::of_late_sales(late_sales))
+    }
+
+    /// Like [`put`](Self::put), with further facts.
+    ///
+    /// # Errors
+    /// The same as for [`put`](Self::put).
+    pub fn put_extended(
+        &mut self,
+        document: &Document,
+        extension: &DocumentExtension,
+    ) -> Result<(), IndexError> {
         self.remove(document.key)?;
-        self.inner.add_document(self.generation.fields.build_document(document, late_sales))?;
+        self.inner.add_document(self.generation.fields.build_document(document, extension))?;
         Ok(())
     }
 
@@ -148,8 +159,7 @@ impl IndexRebuild {
         self.put_with_late_sales(document, &[])
     }
 
-    /// Like [`put`](Self::put). Each late sale lasts from one of the document's starts to its end of sales. Until then,
-    /// searches from the current time on still find that start.
+    /// Like [`put`](Self::put), with [late sales](DocumentExtension::late_sales).
     ///
     /// # Errors
     /// The same as for [`put`](Self::put).
@@ -158,8 +168,20 @@ impl IndexRebuild {
         document: &Document,
         late_sales: &[Range<Timestamp>],
     ) -> Result<(), IndexError> {
+        self.put_extended(document, &DocumentExtension::of_late_sales(late_sales))
+    }
+
+    /// Like [`put`](Self::put), with further facts.
+    ///
+    /// # Errors
+    /// The same as for [`put`](Self::put).
+    pub fn put_extended(
+        &mut self,
+        document: &Document,
+        extension: &DocumentExtension,
+    ) -> Result<(), IndexError> {
         let inner = self.inner.as_mut().ok_or(IndexError::Superseded)?;
-        inner.add_document(self.generation.fields.build_document(document, late_sales))?;
+        inner.add_document(self.generation.fields.build_document(document, extension))?;
         self.documents += 1;
         if self.documents.is_multiple_of(PROGRESS_INTERVAL_DOCS) {
             (self.progress)(self.documents);

@@ -8,15 +8,12 @@ use jiff::{ToSpan as _, ZonedDateTime};
 
 use super::{ChunkedInput as Chunks, LocaleContext, QueryConstraint, TimeRange};
 use crate::synonyms;
+use crate::time_of_day::TimeOfDay;
 
-/// Boundaries of the parts of a day.
+/// A weekend starts on Friday at this time.
 const EVENING_START: Time = time(17, 0, 0, 0);
 /// The start of the catalog's program day.
 const NIGHT_END: Time = time(6, 0, 0, 0);
-const MORNING_START: Time = time(6, 0, 0, 0);
-const NOON: Time = time(12, 0, 0, 0);
-const AFTERNOON_END: Time = time(18, 0, 0, 0);
-const SPANISH_AFTERNOON_END: Time = time(21, 0, 0, 0);
 
 /// Words that mark the following date as the last day. Some can also precede a maximum price.
 const UNTIL_WORDS: &[&str] = &["until", "till", "up to", "bis", "bis zum", "hasta", "hasta el"];
@@ -77,7 +74,7 @@ impl TranslatedChunks<'_> {
     fn parse_day_part(&self, at: usize) -> (usize, DayPart) {
         let lead = self.0.match_phrase(at, &["por la", "en la", "in the", "am"]).unwrap_or(0);
         // After a day, "Morgen" and "mañana" mean morning rather than tomorrow.
-        let part = if matches!(self.0.word(at + lead), "morgen" | "manana") {
+        let part = if matches!(self.0.word(at + lead), "morgen" | "morgens" | "manana") {
             Some(DayPart::Morning)
         } else {
             day_part_from_word(self.word(at + lead))
@@ -98,6 +95,11 @@ impl TranslatedChunks<'_> {
 /// Returns whether a folded word is a German or Spanish word for a day, a month or the like.
 pub(crate) fn is_date_word(word: &str) -> bool {
     to_english(word) != word
+}
+
+/// Returns whether a folded word is a month, in any language.
+pub(super) fn is_month(word: &str) -> bool {
+    month_from_word(to_english(word)).is_some()
 }
 
 fn to_english(word: &str) -> &str {
@@ -128,7 +130,7 @@ pub(super) fn parse_dates(
         .or_else(|| calendar.parse_month(typed, at + lead, lead == 1))?;
     // Exclude the part of the range that has already passed.
     let from = if span.to > now.timestamp() { span.from.max(now.timestamp()) } else { span.from };
-    Some((lead + length, QueryConstraint::Days(TimeRange { from, to: span.to })))
+    Some((lead + length, QueryConstraint::Days(TimeRange { from, ..span })))
 }
 
 /// Returns whether the chunks at `at` specify an end date: "bis 4 Juni".
@@ -193,6 +195,8 @@ impl<'a> DateParser<'a> {
                 (1 + more, self.day_part_range(self.today.tomorrow().ok()?, part))
             }
             ("this", "evening") => (2, self.day_part_range(self.today, DayPart::Night)),
+            // "esta mañana" is translated as "this tomorrow".
+            ("this", "morning" | "tomorrow") => (2, self.day_part_range(self.today, DayPart::Morning)),
             ("this", "afternoon") => (2, self.day_part_range(self.today, DayPart::Afternoon)),
             ("this", "tarde") => (2, self.day_part_range(self.today, DayPart::Tarde)),
             ("this" | "the", "weekend" | "finde") => (2, self.weekend_range(monday)),
@@ -250,7 +254,10 @@ impl<'a> DateParser<'a> {
             return None;
         }
         let (length, last) = self.parse_date_with_weekday(typed, at + lead)?;
-        Some((lead + length, TimeRange { from: last.from.min(self.now.timestamp()), to: last.to }))
+        Some((
+            lead + length,
+            TimeRange { from: last.from.min(self.now.timestamp()), to: last.to, part: None },
+        ))
     }
 
     /// Parses a date with an optional weekday before or after it: "Saturday, January 9", "Samstagabend, den
@@ -413,13 +420,19 @@ impl<'a> DateParser<'a> {
     }
 
     fn day_part_range(&self, day: Date, part: DayPart) -> Option<TimeRange> {
-        match part {
-            DayPart::Whole => self.day_range(day, day.tomorrow().ok()?),
-            DayPart::Morning => self.time_range((day, MORNING_START), (day, NOON)),
-            DayPart::Afternoon => self.time_range((day, NOON), (day, AFTERNOON_END)),
-            DayPart::Tarde => self.time_range((day, NOON), (day, SPANISH_AFTERNOON_END)),
-            DayPart::Night => self.time_range((day, EVENING_START), (day.tomorrow().ok()?, NIGHT_END)),
-        }
+        let times = match part {
+            DayPart::Whole => return self.day_range(day, day.tomorrow().ok()?),
+            DayPart::Morning => TimeOfDay::MORNING,
+            DayPart::Afternoon => TimeOfDay::AFTERNOON,
+            DayPart::Tarde => TimeOfDay::TARDE,
+            DayPart::Night => TimeOfDay::NIGHT,
+        };
+        let end = match times.latest() {
+            Some(latest) => (day, latest.wrapping_add(1.minute())),
+            None => (day.tomorrow().ok()?, NIGHT_END),
+        };
+        let range = self.time_range((day, times.earliest().unwrap_or(NIGHT_END)), end)?;
+        Some(TimeRange { part: Some(times), ..range })
     }
 
     fn time_range(&self, from: (Date, Time), to: (Date, Time)) -> Option<TimeRange> {
@@ -429,7 +442,7 @@ impl<'a> DateParser<'a> {
                 .ok()
                 .map(|zoned| zoned.timestamp())
         };
-        Some(TimeRange { from: instant(from)?, to: instant(to)? })
+        Some(TimeRange { from: instant(from)?, to: instant(to)?, part: None })
     }
 }
 
@@ -442,13 +455,14 @@ fn split_day_part(word: &str) -> (&str, Option<DayPart>) {
     let joined = ["abend", "nacht", "nachmittag", "vormittag"]
         .iter()
         .find_map(|part| Some((to_english(word.strip_suffix(part)?), day_part_from_word(to_english(part)))));
-    joined.unwrap_or((word, None))
+    let morning = || Some((to_english(word.strip_suffix("morgen")?), Some(DayPart::Morning)));
+    joined.or_else(morning).unwrap_or((word, None))
 }
 
 fn day_part_from_word(word: &str) -> Option<DayPart> {
     Some(match word {
         "morning" => DayPart::Morning,
-        "afternoon" | "matinee" => DayPart::Afternoon,
+        "afternoon" => DayPart::Afternoon,
         "tarde" => DayPart::Tarde,
         "night" | "evening" => DayPart::Night,
         _ => return None,

@@ -1,12 +1,15 @@
-//! Query understanding: extracts a location, dates, a price and event kinds from the text.
+//! Query understanding: extracts a location, dates, times, an audience, a price and event kinds from the text.
 //!
 //! "jazz near 60601 this weekend under $50" yields the word `jazz`, a location, three days and a price. This
 //! module only parses. The [search](crate::search) decides whether a match is actually part of a name
 //! ("Midnight in Paris", "Friday Night Lights"), because it has access to the indexed names.
 
+mod ages;
 mod dates;
 mod place;
 mod price;
+mod scanner;
+mod times;
 
 use std::ops::Range;
 
@@ -15,10 +18,37 @@ use jiff::{Timestamp, ZonedDateTime};
 pub(crate) use self::dates::is_date_word;
 pub(crate) use self::place::{CITY_WORDS_MAX, could_be_city};
 pub use self::price::parse_amount;
+use self::scanner::Tokens;
+use crate::audience::Audience;
 use crate::document::{Currency, Kind};
 use crate::places::{LocalitySource, Zip};
 use crate::synonyms;
 use crate::text::QueryChunk;
+use crate::time_of_day::TimeOfDay;
+
+const AVAILABLE_PHRASES: &[&str] = &[
+    "not sold out",
+    "isnt sold out",
+    "arent sold out",
+    "still available",
+    "tickets available",
+    "seats available",
+    "tickets left",
+    "seats left",
+    "nicht ausverkauft",
+    "noch karten",
+    "entradas disponibles",
+    "no agotado",
+    "no agotados",
+    "no agotadas",
+];
+
+/// Folded words that belong to a following audience or time: "suitable for my little", "that starts in the".
+const LEADING_WORDS: &str = "a an the my our for with to in at on that which is are and during suitable appropriate \
+    ok okay safe good whole entire young younger little small start starts starting begin begins beginning \
+    fur mit von am um der den dem die das ein eine einen einem einer mein meine meinen meinem meiner unsere unseren und \
+    ganze kleine kleinen geeignet beginn beginnt para por con en de del al la las el los mi mis un una y toda mas \
+    apto apta aptos aptas que empiece empiecen empieza empiezan publico";
 
 /// An amount in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,9 +64,11 @@ pub struct Money {
 pub(crate) struct TimeRange {
     pub(crate) from: Timestamp,
     pub(crate) to: Timestamp,
+    /// Set if the range is a part of one day: "Friday night".
+    pub(crate) part: Option<TimeOfDay>,
 }
 
-/// A constraint extracted from the query text: a location, a date range, a maximum price or an event kind.
+/// A constraint extracted from the query text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum QueryConstraint {
     /// A known postal code as typed, including any city or country that follows it.
@@ -50,6 +82,10 @@ pub(crate) enum QueryConstraint {
     /// The user's own location.
     NearMe,
     Days(TimeRange),
+    Time(TimeOfDay),
+    Audience(Audience),
+    /// Not sold out.
+    Available,
     /// A maximum price, or 0 for free events.
     PriceMax(Money),
     /// An event kind. Its word also remains a search term.
@@ -60,8 +96,17 @@ impl QueryConstraint {
     pub(crate) const fn is_location(&self) -> bool {
         match self {
             Self::Code(_) | Self::UnknownZip(_) | Self::City { .. } | Self::NearMe => true,
-            Self::Days(_) | Self::PriceMax(_) | Self::Kind(_) => false,
+            Self::Days(_)
+            | Self::Time(_)
+            | Self::Audience(_)
+            | Self::Available
+            | Self::PriceMax(_)
+            | Self::Kind(_) => false,
         }
+    }
+
+    pub(crate) const fn is_time_or_audience(&self) -> bool {
+        matches!(self, Self::Time(_) | Self::Audience(_))
     }
 }
 
@@ -103,12 +148,24 @@ pub(crate) fn parse_constraints(
 ) -> Vec<ConstraintSpan> {
     let words: Vec<String> = chunks.iter().map(QueryChunk::unquoted_text).collect();
     let typed = ChunkedInput { chunks, words: &words };
+    let tokens = Tokens::new(chunks);
     let mut readings: Vec<ConstraintSpan> = Vec::new();
     let (mut has_place, mut has_days, mut has_price) = (false, false, false);
     let mut at = 0;
     while at < chunks.len() {
-        let found = None
-            .or_else(|| (!has_days).then(|| dates::parse_dates(&typed, at, habits)).flatten())
+        let days = (!has_days).then(|| dates::parse_dates(&typed, at, habits)).flatten();
+        let audience = tokens
+            .parse(at, ages::parse_audience)
+            .map(|(length, who)| (length, QueryConstraint::Audience(who)));
+        let time = tokens
+            .parse(at, times::parse_time_of_day)
+            .map(|(length, times)| (length, QueryConstraint::Time(times)));
+        // The longest reading wins, and the last of equals: "late February" is a date, "am Morgen" a time, "ab 18" an age.
+        let found = [days, time, audience]
+            .into_iter()
+            .flatten()
+            .max_by_key(|(length, _meaning)| *length)
+            .or_else(|| Some((typed.match_phrase(at, AVAILABLE_PHRASES)?, QueryConstraint::Available)))
             .or_else(|| (!has_place).then(|| place::parse_location(&typed, at, places)).flatten())
             .or_else(|| (!has_price).then(|| price::parse_max_price(&typed, at, habits)).flatten())
             .or_else(|| synonyms::kind_for_word(typed.word(at)).map(|kind| (1, QueryConstraint::Kind(kind))));
@@ -123,6 +180,26 @@ pub(crate) fn parse_constraints(
         at += length;
     }
     readings
+}
+
+/// Returns whether a folded word belongs to an audience or time that follows it.
+pub(crate) fn is_leading_word(word: &str) -> bool {
+    LEADING_WORDS.split(' ').any(|listed| listed == word)
+}
+
+/// Extends each audience and time over the words that lead to it. Call this after looking for names, because "for" is
+/// not part of the title in "tickets for Children of Men".
+pub(crate) fn add_leading_words(chunks: &[QueryChunk], spans: &mut [ConstraintSpan]) {
+    let mut previous_end = 0;
+    for span in spans {
+        while span.meaning.is_time_or_audience()
+            && span.chunks.start > previous_end
+            && is_leading_word(&chunks[span.chunks.start - 1].unquoted_text())
+        {
+            span.chunks.start -= 1;
+        }
+        previous_end = span.chunks.end;
+    }
 }
 
 /// Reparses the dates and prices in `readings` with another locale context.
@@ -221,11 +298,10 @@ mod tests {
         let time = |t: Timestamp| t.to_zoned_datetime(zone.clone()).strftime("%m-%d %H:%M").to_string();
         let mut told = Vec::new();
         let mut rest: Vec<Option<String>> = chunks.iter().map(|chunk| Some(chunk.words.join(" "))).collect();
-        for reading in parse_constraints(
-            &chunks,
-            &LocaleContext { now, currency: Currency::USD, is_day_first: false },
-            &FakeGazetteer,
-        ) {
+        let habits = LocaleContext { now, currency: Currency::USD, is_day_first: false };
+        let mut readings = parse_constraints(&chunks, &habits, &FakeGazetteer);
+        add_leading_words(&chunks, &mut readings);
+        for reading in readings {
             told.push(match reading.meaning {
                 QueryConstraint::Code(code) => format!("zip {code}"),
                 QueryConstraint::UnknownZip(zip) => format!("unknown {zip}"),
@@ -233,6 +309,9 @@ mod tests {
                 QueryConstraint::City { name, region: Some(region) } => format!("city {name}, {region}"),
                 QueryConstraint::NearMe => "near me".to_owned(),
                 QueryConstraint::Days(span) => format!("{} to {}", time(span.from), time(span.to)),
+                QueryConstraint::Time(times) => times.to_string(),
+                QueryConstraint::Audience(audience) => audience.to_string(),
+                QueryConstraint::Available => "available".to_owned(),
                 QueryConstraint::PriceMax(money) => format!("max {} {:?}", money.minor, money.currency),
                 QueryConstraint::Kind(kind) => format!("kind {kind}"),
             });
@@ -240,6 +319,81 @@ mod tests {
         }
         let rest: Vec<String> = rest.into_iter().flatten().collect();
         format!("{} | {}", rest.join(" "), told.join("; "))
+    }
+
+    /// Each row has the expected description and texts that mean the same.
+    #[test]
+    fn times_and_audiences_are_understood() {
+        let cases = [
+            (
+                " | 21:00-05:59",
+                "after 9pm;after 9;after 9 p.m.;starting after nine;9pm or later;not before 21:00;late",
+            ),
+            (
+                " | 21:00-05:59",
+                "ab 21 Uhr;nach 9 Uhr abends;spät;después de las 9;a partir de las 21h;late-night",
+            ),
+            (" | 06:00-16:59", "before 5pm;before 5;vor 17 Uhr;antes de las cinco de la tarde"),
+            (" | 06:00-22:00", "by 10pm;no later than 10;bis 22 Uhr;hasta las 22:00"),
+            (" | 06:00-11:59", "before noon;in the morning;am Morgen;vormittags;por la mañana"),
+            (
+                " | 18:00-21:00",
+                "between 6 and 9;6-9pm;6pm - 9pm;from 6pm to 9;zwischen 18 und 21 Uhr;entre las 6 y las 9",
+            ),
+            (" | 11:00-14:00", "11-2pm;between 11 and 2;von 11 bis 14 Uhr"),
+            (" | 22:00-02:00", "10pm to 2am;22:00-02:00"),
+            (" | 19:00-20:00", "at 7:30;7.30pm;um 19.30 Uhr;um halb acht;a las siete y media;19h30"),
+            (" | 19:00-21:00", "around 8;gegen 20 Uhr;sobre las ocho"),
+            (" | 00:00-05:59", "after midnight;nach Mitternacht;de madrugada"),
+            (" | 23:00-01:59", "at midnight;um Mitternacht;a medianoche"),
+            (" | 12:00-23:59", "afternoon or evening"),
+            (" | 19:30-20:30; 12-05 00:00 to 12-06 00:00", "um 8 am Samstag;8pm saturday"),
+            (" | 12-05 00:00 to 12-06 00:00; 10:00-16:59", "saturday matinee"),
+            (" | 12-05 06:00 to 12-05 12:00", "Samstagmorgen;Samstag morgens"),
+            (" | 12-02 10:00 to 12-02 12:00", "this morning;esta mañana"),
+            (
+                " | children",
+                "for kids;kid-friendly;suitable for young children;für die ganze Familie;with 2 kids;para niños;infantil",
+            ),
+            (
+                " | age-5",
+                "for my 5-year-old daughter;five year old;5yo;kids aged 5 and 9;ages 5-8;kids under 6;5+",
+            ),
+            (
+                " | age-5",
+                "ab 5;für Fünfjährige;Kinder ab 5 Jahren;para mi hija de 5 años;niños de 5 a 8 años;under 6s;von 5 bis 8 Jahren",
+            ),
+            (" | age-0", "all ages;para todos los públicos;with a baby"),
+            (" | age-13", "for teens;für Jugendliche;PG-13 or lower"),
+            (" | age-16", "not rated R;for a 16 year old"),
+            (" | adults", "no kids;not for children;ohne Kinder;sin niños;for adults"),
+            (" | adults-only", "adults only;nur für Erwachsene;solo para adultos"),
+            (" | rated-18", "18+;ab 18;FSK 18;+18;mayores de 18 años;over 18s;NC-17"),
+            (" | rated-17", "rated R;R-rated"),
+            (" | children; max 1000 USD", "for kids under $10;kids under 10 dollars"),
+            (" | children; 16:00-05:59", "für Kinder ab 16 Uhr;kids after 4"),
+            (" | children; 14:00-16:00", "kids between 2 and 4pm"),
+            (" | 12-24 00:00 to 12-25 00:00", "24.12.;am 24.12."),
+            (" | 12-02 10:00 to 12-21 00:00", "bis 20.12."),
+            (" | children", "kids under 16;Kinder bis 14"),
+            ("story 5 | 06-04 00:00 to 06-05 00:00", "story 5 am 4. Juni;story 5 am 4.6."),
+            ("story 5 | 18:30-19:30", "story 5 a las 7"),
+            ("for 2 adults | ", "for 2 adults"),
+            ("early | kind concert", "early music"),
+            ("date night | ", "date night"),
+            (" | available", "not sold out;nicht ausverkauft"),
+            ("after | 01-05 00:00 to 01-06 00:00", "after 5 january"),
+            ("ab 10 euro | ", "ab 10 Euro"),
+            ("between 10 and 12 dollars | ", "between 10 and 12 dollars"),
+            ("about a crime family | ", "about a crime family"),
+            ("las dos torres | ", "las dos torres"),
+            ("12 years a slave | ", "12 years a slave"),
+            ("r b | ", "R&B"),
+            ("late kids | ", r#""late" "kids""#),
+        ];
+        let texts =
+            cases.iter().flat_map(|(expected, texts)| texts.split(';').map(move |text| (text, *expected)));
+        assert_descriptions(texts);
     }
 
     #[test]
@@ -303,7 +457,7 @@ mod tests {
             ("$50 or less", " | max 5000 USD"),
             ("jan 20 to jan 12", "to jan 12 | 01-20 00:00 to 01-21 00:00"),
             ("jan 9 and 12 tickets", "and 12 tickets | 01-09 00:00 to 01-10 00:00"),
-            ("jan 9 night fever", "night fever | 01-09 00:00 to 01-10 00:00"),
+            ("jan 9 night fever", "fever | 01-09 00:00 to 01-10 00:00; 17:00-05:59"),
             ("play august wilson", "august wilson | kind theatre"),
             ("oct 1 to jan 9", " | 12-02 10:00 to 01-10 00:00"),
             ("jan 9 evening jazz", "jazz | 01-09 17:00 to 01-10 06:00"),
@@ -385,8 +539,11 @@ mod tests {
             ("in", "in | "),
             ("tonight tomorrow", "tomorrow | 12-02 17:00 to 12-03 06:00"),
         ];
+        assert_descriptions(cases.into_iter());
+    }
+
+    fn assert_descriptions(cases: impl Iterator<Item = (&'static str, &'static str)>) {
         let wrong: Vec<String> = cases
-            .into_iter()
             .map(|(text, expected)| (text, describe_constraints(text), expected))
             .filter(|(_, told, expected)| told != expected)
             .map(|(text, told, expected)| format!("{text:?} is {told:?}, not {expected:?}"))

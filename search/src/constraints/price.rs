@@ -123,6 +123,11 @@ pub(super) fn parse_max_price(
     ))
 }
 
+/// Returns whether a folded word is the name or code of a common currency.
+pub(super) fn is_currency_word(word: &str) -> bool {
+    CURRENCY_NAMES.iter().any(|(code, names)| code.eq_ignore_ascii_case(word) || names.contains(&word))
+}
+
 /// Parses a currency symbol, name or code. Uncommon codes must be uppercase, because "all" and "try" are also
 /// words.
 fn parse_currency(text: &str, usual: Currency) -> Option<Currency> {

@@ -40,7 +40,8 @@ fn arbitrary_query_text() -> impl Strategy<Value = String> {
         4 => prop::sample::select(vec![
             "jazz", "near", "in", "on", "60601", "00000", "paris", "chicago,", "il", "me", "this", "next", "weekend", "friday",
             "night", "tonight", "dec", "24th", "of", "2026-12-24", "2026-02-30", "12/24", "under", "$50", "€", "free", "\"", "“",
-            "AC/DC", "movie", "the", "it", "1", "0", "-", "<5", "up", "to", "9999999999999999999",
+            "AC/DC", "movie", "the", "it", "1", "0", "-", "<5", "up", "to",
+            "after", "9pm", "0:00", "24", "6-9", "am", "halb", "uhr", "between", "and", "kids", "not", "rated", "ab", "18+", "spät", "9999999999999999999",
         ]).prop_map(str::to_owned),
         1 => any::<String>(),
         1 => "\\PC{0,12}",

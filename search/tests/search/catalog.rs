@@ -22,10 +22,14 @@ pub(crate) struct TestCatalog {
 
 impl TestCatalog {
     pub(crate) fn load() -> Self {
+        Self::parse(include_str!("relevance/catalog.txt"))
+    }
+
+    pub(crate) fn parse(text: &str) -> Self {
         let mut catalog = Self { documents: Vec::new(), names: BTreeMap::new() };
         let mut venues: BTreeMap<&str, (u128, VenueLocation)> = BTreeMap::new();
         let mut people: BTreeMap<&str, u64> = BTreeMap::new();
-        for line in include_str!("relevance/catalog.txt").lines() {
+        for line in text.lines() {
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
@@ -162,10 +166,14 @@ fn parse_prices(text: &str) -> Option<PriceRange> {
 }
 
 fn parse_start_times(when: &str) -> Vec<Timestamp> {
-    let (days, hour) = when.split_once('@').unwrap();
     let zone = TimeZone::get("America/Chicago").unwrap();
     let mut starts = Vec::new();
-    for part in days.split(',') {
+    let mut time = "";
+    for part in when.rsplit(',') {
+        // A time applies to the days before it.
+        let (part, own_time) = part.split_once('@').unwrap_or((part, time));
+        time = own_time;
+        let (hour, minute) = time.split_once(':').unwrap_or((time, "0"));
         // A leading minus marks a day before December, not a range.
         let (first, last) = match part.char_indices().skip(1).find(|(_, c)| *c == '-') {
             Some((at, _)) => (&part[..at], &part[at + 1..]),
@@ -173,7 +181,7 @@ fn parse_start_times(when: &str) -> Vec<Timestamp> {
         };
         for day in first.parse::<i64>().unwrap()..=last.parse::<i64>().unwrap() {
             let date = date(2026, 12, 1).checked_add((day - 1).days()).unwrap();
-            let datetime = date.at(hour.parse().unwrap(), 0, 0, 0);
+            let datetime = date.at(hour.parse().unwrap(), minute.parse().unwrap(), 0, 0);
             starts.push(zone.to_timestamp(datetime).unwrap());
         }
     }

@@ -76,7 +76,7 @@ fn general_words_and_word_order_change_no_result() {
         ("moveis in chicago", "Filme in chicago"),
         ("El lago de los cisnes", "swan lake"),
         ("two tickets to an opera", "opera"),
-        ("movies friday at 8pm", "movies friday"),
+        ("at 8pm on friday movies", "movies friday 7:30-8:30pm"),
         ("talks", "lectures"),
     ] {
         assert!(!events(plain).is_empty(), "{plain}");

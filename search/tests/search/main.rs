@@ -4,6 +4,7 @@
 
 mod any_text;
 mod catalog;
+mod conditions;
 mod everyday_queries;
 mod persistence;
 mod places;
