@@ -1,5 +1,6 @@
 //! `/search` and `/s/{slug}/search`: search results and filters.
 
+mod conditions;
 mod products;
 mod result_card;
 
@@ -9,7 +10,9 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 use marquee_http::extract::Query;
-use marquee_http::search::body::{ParsedQueryBody, SearchOutcomeBody, SearchResultsBody, search_path};
+use marquee_http::search::body::{
+    ConditionsBody, ParsedQueryBody, SearchOutcomeBody, SearchResultsBody, search_path,
+};
 use marquee_http::search::params::{CallerLocation, SearchParams, SearchRequest};
 use marquee_http::search::search_with_alternatives;
 use marquee_http::{Problem, kinds::UNKNOWN_ZIP, search::locations};
@@ -22,7 +25,7 @@ use marquee_texts::Texts;
 use serde::Deserialize;
 
 use self::products::Products;
-use self::result_card::ResultCard;
+use self::result_card::{CardOptions, ResultCard};
 use super::catalog::visitor_location::VisitorLocation;
 use super::web::error_pages::{ProblemView, UNKNOWN_LOCATION_MESSAGE};
 use super::web::visit::{NavItem, PageContext, PageLayout};
@@ -44,6 +47,12 @@ struct SearchPage {
     kinds: Vec<FilterOption>,
     sorts: Vec<FilterOption>,
     aids: Vec<FilterOption>,
+    audiences: Vec<conditions::ConditionOption>,
+    times: Vec<conditions::ConditionOption>,
+    /// Whether the search needs the visitor's location, which is unknown.
+    asks_location: bool,
+    /// Set if the results match only a part of the query.
+    dropped_notice: Option<String>,
     problem: Option<ProblemView>,
     understood: Vec<String>,
     meant: Option<TextLink>,
@@ -72,6 +81,8 @@ pub(super) struct SearchForm {
     sort: String,
     available: String,
     accessibility: String,
+    audience: String,
+    time_of_day: String,
     cursor: String,
     #[serde(skip)]
     shop: Shop,
@@ -132,14 +143,13 @@ pub(super) async fn show_search_results(
     };
     let location = location.with_country(locations::location_parser(page_context.texts()).country);
     let found = form.run_search(&page_context, &location).await;
-    let now_ms = page_context.app.now_ms();
     let frame = page_context.shop_layout(NavItem::Elsewhere, &form.shop, &form.shop.path("/search"));
     let page = match found {
         Ok(found) => {
             let products = Products::find(&page_context, &form, &found.results).await;
             SearchPage {
                 farther: form.wider_radius_link(&page_context, &location, &found.results).await,
-                ..form.into_results_page(&page_context, frame, found, products, now_ms)
+                ..form.into_results_page(&page_context, frame, found, products, &location)
             }
         }
         Err(problem) if problem.code() == UNKNOWN_ZIP.code => {
@@ -157,7 +167,9 @@ impl SearchForm {
         location: &CallerLocation,
     ) -> Result<SearchOutcomeBody, Problem> {
         let request = SearchRequest::from_params(&page_context.app, &self.to_search_params(), location)?
-            .with_max_price(&self.price_max)?;
+            .with_max_price(&self.price_max)?
+            .with_conditions(&self.audience, &self.time_of_day)?
+            .with_prices_left();
         search_with_alternatives(&page_context.app, &self.shop, request).await
     }
 
@@ -188,13 +200,24 @@ impl SearchForm {
         })
     }
 
-    /// Moves the location, dates and price from the query text into their fields, where they can be edited or
-    /// cleared.
-    fn with_parsed_filters(&self, told: &ParsedQueryBody) -> Self {
+    /// Moves the conditions from the query text into their fields, where they can be edited or cleared.
+    fn with_parsed_filters(&self, told: &ParsedQueryBody, conditions: &ConditionsBody) -> Self {
         let mut form = self.clone();
         let has_place = told.place.is_some() && self.place.trim().is_empty();
-        if has_place || told.from.is_some() || told.price_max.is_some() {
+        let has_condition =
+            conditions.audience.is_some() || conditions.time_of_day.is_some() || conditions.available;
+        if has_place
+            || told.from.is_some()
+            || told.price_max.is_some()
+            || has_condition
+            || conditions.needs_location
+        {
             form.q.clone_from(&told.text);
+        }
+        form.audience = conditions.audience.clone().unwrap_or(form.audience);
+        form.time_of_day = conditions.time_of_day.clone().unwrap_or(form.time_of_day);
+        if conditions.available {
+            form.available = "true".to_owned();
         }
         match &told.place {
             Some(place) if place.label.is_empty() => form.q = format!("{} nearby", form.q).trim().to_owned(),
@@ -216,10 +239,25 @@ impl SearchForm {
     /// Counts the active filters.
     fn active_filter_count(&self) -> usize {
         let days = if self.from.is_empty() { &self.to } else { &self.from };
-        [&self.kind, &self.place, days, &self.price_max, &self.available, &self.accessibility]
-            .iter()
-            .filter(|field| !field.is_empty())
-            .count()
+        [
+            &self.kind,
+            &self.place,
+            days,
+            &self.price_max,
+            &self.available,
+            &self.accessibility,
+            &self.audience,
+            &self.time_of_day,
+        ]
+        .iter()
+        .filter(|field| !field.is_empty())
+        .count()
+    }
+
+    /// Returns whether a filter can match only some of an event's performances.
+    fn selects_performances(&self) -> bool {
+        let fields = [&self.from, &self.to, &self.time_of_day, &self.price_max, &self.accessibility];
+        fields.iter().any(|field| !field.is_empty())
     }
 
     fn radius_options(&self, texts: Texts, country: &str) -> Vec<RadiusOption> {
@@ -264,25 +302,33 @@ impl SearchForm {
     fn build_url(&self, change: impl FnOnce(&mut Self)) -> String {
         let mut other = Self { cursor: String::new(), ..self.clone() };
         change(&mut other);
-        let mut query = form_urlencoded::Serializer::new(String::new());
-        for (name, value) in [
-            ("q", &other.q),
-            ("kind", &other.kind),
-            ("place", &other.place),
-            ("radius_km", &other.radius_km),
-            ("from", &other.from),
-            ("to", &other.to),
-            ("price_max", &other.price_max),
-            ("sort", &other.sort),
-            ("available", &other.available),
-            ("accessibility", &other.accessibility),
-            ("cursor", &other.cursor),
-        ] {
-            if !value.is_empty() {
-                query.append_pair(name, value);
-            }
-        }
-        format!("{}?{}", self.shop.path("/search"), query.finish())
+        let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(other.parameters()).finish();
+        format!("{}?{query}", self.shop.path("/search"))
+    }
+
+    /// Returns the parameters that are set.
+    fn parameters(&self) -> Vec<(&'static str, &String)> {
+        let all = [
+            ("q", &self.q),
+            ("kind", &self.kind),
+            ("place", &self.place),
+            ("radius_km", &self.radius_km),
+            ("from", &self.from),
+            ("to", &self.to),
+            ("time_of_day", &self.time_of_day),
+            ("audience", &self.audience),
+            ("price_max", &self.price_max),
+            ("sort", &self.sort),
+            ("available", &self.available),
+            ("accessibility", &self.accessibility),
+            ("cursor", &self.cursor),
+        ];
+        all.into_iter().filter(|(_name, value)| !value.is_empty()).collect()
+    }
+
+    /// Returns the parameters that the form for the visitor's location passes on.
+    fn parameters_beside_place(&self) -> Vec<(&'static str, &String)> {
+        self.parameters().into_iter().filter(|(name, _value)| !matches!(*name, "place" | "cursor")).collect()
     }
 
     fn into_results_page(
@@ -291,8 +337,10 @@ impl SearchForm {
         frame: PageLayout,
         outcome: SearchOutcomeBody,
         products: Products,
-        now_ms: u64,
+        location: &CallerLocation,
     ) -> SearchPage {
+        let now_ms = page_context.app.now_ms();
+        let conditions = outcome.conditions;
         let mut found = outcome.results;
         let alternatives = if products.count() == 0 { outcome.alternatives } else { Vec::new() };
         // The index has help articles in one language only. They are listed separately, in the visitor's
@@ -313,7 +361,11 @@ impl SearchForm {
                 .collect(),
         });
         let texts = frame.texts();
-        let (asked, place) = (self.with_parsed_filters(&found.understood), found.understood.place.as_ref());
+        let asked = self.with_parsed_filters(&found.understood, &conditions);
+        let place = found.understood.place.as_ref();
+        let has_origin = location.is_known() || !asked.place.trim().is_empty();
+        let card_options =
+            CardOptions { has_origin, is_for_performance: asked.selects_performances(), now_ms };
         let help = if place.is_some() { Vec::new() } else { asked.help_article_links(texts) };
         let has_only_help = !help.is_empty() && found.total + products.count() + alternatives.len() == 0;
         let heading = match found.total + products.count() {
@@ -336,8 +388,16 @@ impl SearchForm {
             kinds: kind_options(texts, count),
             sorts: sort_options(texts),
             aids: accessibility_options(texts),
+            audiences: conditions::audience_options(texts, &asked.audience),
+            times: conditions::time_options(texts, &asked.time_of_day),
+            asks_location: conditions.needs_location || self.sort == "distance" && !has_origin,
+            dropped_notice: conditions::dropped_notice(texts, &conditions),
             problem: None,
-            understood: parsed_filter_labels(texts, &found.understood, now_ms),
+            understood: [
+                parsed_filter_labels(texts, &found.understood, now_ms),
+                conditions::labels(texts, &conditions),
+            ]
+            .concat(),
             meant: found
                 .did_you_mean
                 .clone()
@@ -348,7 +408,7 @@ impl SearchForm {
             next: found.next.clone().map(|cursor| self.build_url(|form| form.cursor = cursor)),
             products,
             alternatives_notice: (!alternatives.is_empty())
-                .then(|| alternatives_notice(texts, &found.understood)),
+                .then(|| alternatives_notice(texts, &found.understood, &conditions)),
             cards: found
                 .items
                 .into_iter()
@@ -359,8 +419,7 @@ impl SearchForm {
                         &page_context.app.replica.catalog_cache().read(),
                         texts,
                         item,
-                        !asked.from.is_empty() || !asked.to.is_empty(),
-                        now_ms,
+                        card_options,
                     )
                 })
                 .collect(),
@@ -388,6 +447,10 @@ impl SearchForm {
             kinds: kind_options(texts, |_kind| None),
             sorts: sort_options(texts),
             aids: accessibility_options(texts),
+            audiences: conditions::audience_options(texts, &self.audience),
+            times: conditions::time_options(texts, &self.time_of_day),
+            asks_location: false,
+            dropped_notice: None,
             problem: Some(ProblemView::for_search(problem)),
             understood: Vec::new(),
             meant: None,
@@ -408,8 +471,11 @@ impl SearchForm {
     }
 }
 
-fn alternatives_notice(texts: Texts, understood: &ParsedQueryBody) -> String {
+fn alternatives_notice(texts: Texts, understood: &ParsedQueryBody, conditions: &ConditionsBody) -> String {
     match &understood.place {
+        _ if conditions.audience.is_some() => {
+            texts.with("search-instead-for-audience", "words", &understood.text)
+        }
         Some(place) if place.label.is_empty() => {
             texts.with("search-instead-near-you", "words", &understood.text)
         }

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use jiff::tz::TimeZone;
-use marquee_cluster::public_cache::{PublicCache, SeatAvailability};
 use marquee_ledger::{EventId, VenueId};
 use marquee_search::document::{Currency, EntityClass, Kind, PriceRange};
 use marquee_search::query::{
-    Facets, Hit, PriceBand, QueryInterpretation, Results, SearchOutcome, TextWithHighlights,
+    Facets, Hit, MatchStrictness, PriceBand, QueryInterpretation, Results, SearchOutcome, TextWithHighlights,
 };
 use marquee_search::suggest::{Suggestion, SuggestionTarget};
 use marquee_services::organizations::storefronts::Shop;
-use marquee_services::search::availability::find_performance_by_start;
+use marquee_services::search::availability::PerformanceFilter;
 use marquee_services::search::help::ARTICLES;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
@@ -19,6 +18,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::App;
+use crate::api::availability::AvailabilityBody;
 use crate::api::references::{VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::reviews::RatingBody;
@@ -52,9 +52,33 @@ pub struct SearchOutcomeBody {
     #[serde(flatten)]
     #[schema(inline)]
     pub results: SearchResultsBody,
-    /// If the search has a location or date and its words match nothing: up to `limit` other events there and then.
-    /// `items` is then empty.
+    /// If the search has a location, date, time or audience and its words match nothing: up to `limit` other events that
+    /// meet its conditions. `items` is then empty.
     pub alternatives: Vec<SearchHitBody>,
+    /// The conditions beyond `understood`.
+    pub conditions: ConditionsBody,
+}
+
+/// Further conditions of a search, and those that it could not apply.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = SearchConditions)]
+#[non_exhaustive]
+pub struct ConditionsBody {
+    /// The audience from the text or the parameter, in the parameter's format.
+    #[schema(example = "children")]
+    pub audience: Option<String>,
+    /// The start times from the text or the parameter, in the parameter's format.
+    #[schema(example = "21:00-05:59")]
+    pub time_of_day: Option<String>,
+    /// Whether the text excludes sold-out performances.
+    pub available: bool,
+    /// Whether the text has "near me" although the caller's location is unknown. The results are then from anywhere, so
+    /// ask for a location.
+    pub needs_location: bool,
+    /// Set if nothing matched the whole query: `words` if the results have only some of its words, or `conditions` if the
+    /// location, date, time or price in the text was searched as words. The audience always applies.
+    #[schema(example = "words")]
+    pub dropped: Option<&'static str>,
 }
 
 /// A search result.
@@ -114,10 +138,12 @@ pub struct MatchingPerformance {
     pub(crate) starts_at: String,
     /// Start time in the venue's time zone.
     pub(crate) local_starts_at: String,
-    /// Number of available tickets, as last reported by the venue's leader.
+    /// Number of free seats, including those that the public cannot buy, as last reported by the venue's leader.
     pub free: Option<u32>,
     /// Total capacity.
     pub(crate) capacity: Option<u32>,
+    /// The tickets that the public can buy.
+    availability: AvailabilityBody,
     /// Start time in Unix milliseconds, for rendering pages.
     #[serde(skip)]
     pub starts_at_ms: u64,
@@ -237,33 +263,54 @@ pub(crate) struct SuggestionBody {
 
 impl SearchOutcomeBody {
     /// Adds current catalog data, and the shop's paths.
-    pub(super) fn new(app: &App, shop: &Shop, outcome: SearchOutcome) -> Self {
-        let mut results = SearchResultsBody::new(app, outcome.results);
+    pub(super) fn new(app: &App, shop: &Shop, outcome: SearchOutcome, filter: &PerformanceFilter) -> Self {
+        let conditions = ConditionsBody::new(&outcome);
+        let mut results = SearchResultsBody::with_filter(app, outcome.results, filter);
         let catalog = app.replica.catalog_cache().read();
-        let spread = &app.replica.context().spread;
         let mut alternatives: Vec<_> = outcome
             .alternatives
             .into_iter()
-            .filter_map(|hit| SearchHitBody::new(&catalog, spread, hit))
+            .filter_map(|hit| SearchHitBody::new(app, &catalog, filter, hit))
             .collect();
         for item in results.items.iter_mut().chain(&mut alternatives) {
             if let Some(event) = item.id.parse().ok().and_then(|id| catalog.event(id)) {
                 item.path = shop.event_path(&catalog, event);
             }
         }
-        Self { results, alternatives }
+        Self { results, alternatives, conditions }
+    }
+}
+
+impl ConditionsBody {
+    fn new(SearchOutcome { results, conditions, .. }: &SearchOutcome) -> Self {
+        let has_events = results.hits.iter().any(|hit| hit.kind != Kind::Help);
+        let dropped = if conditions.are_searched_as_words {
+            Some("conditions")
+        } else {
+            (has_events && results.effort == MatchStrictness::Partial).then_some("words")
+        };
+        Self {
+            audience: conditions.audience.map(|audience| audience.to_string()),
+            time_of_day: conditions.time_of_day.map(|times| times.to_string()),
+            available: conditions.only_available,
+            needs_location: conditions.needs_location,
+            dropped,
+        }
     }
 }
 
 impl SearchResultsBody {
     /// Adds current catalog data to the results of a search.
     #[must_use]
-    pub fn new(app: &App, mut found: Results) -> Self {
+    pub fn new(app: &App, found: Results) -> Self {
+        Self::with_filter(app, found, &PerformanceFilter::new(app))
+    }
+
+    fn with_filter(app: &App, mut found: Results, filter: &PerformanceFilter) -> Self {
         let zone = found.understood.zone.take().unwrap_or(TimeZone::UTC);
         let catalog = app.replica.catalog_cache().read();
-        let spread = &app.replica.context().spread;
         // Skip hits that were just deleted from the catalog but are still in the index.
-        let items = found.hits.into_iter().filter_map(|hit| SearchHitBody::new(&catalog, spread, hit));
+        let items = found.hits.into_iter().filter_map(|hit| SearchHitBody::new(app, &catalog, filter, hit));
         Self {
             items: items.collect(),
             total: found.total,
@@ -279,7 +326,7 @@ impl SearchResultsBody {
 }
 
 impl SearchHitBody {
-    fn new(catalog: &CatalogIndex, spread: &PublicCache, hit: Hit) -> Option<Self> {
+    fn new(app: &App, catalog: &CatalogIndex, filter: &PerformanceFilter, hit: Hit) -> Option<Self> {
         let id = hit.key.id;
         let mut venue = None;
         let mut performance = None;
@@ -289,10 +336,8 @@ impl SearchHitBody {
             EntityClass::Event => {
                 let event = catalog.listed_event(EventId(id))?;
                 venue = catalog.venue(VenueId(hit.key.at)).map(|venue| VenueReference::new(venue));
-                let shown =
-                    hit.next_start.and_then(|start| find_performance_by_start(catalog, hit.key, start));
-                performance = shown
-                    .map(|shown| MatchingPerformance::new(catalog, shown, spread.availability(shown.id)));
+                let shown = hit.next_start.and_then(|start| filter.find(catalog, hit.key, start));
+                performance = shown.map(|shown| MatchingPerformance::new(app, catalog, shown));
                 rating = Some(RatingBody::for_event(catalog, event.id)).filter(|rating| rating.count > 0);
                 is_promoted = event.showcase.is_promoted;
                 ("event", event.id.to_string(), format!("/events/{}", event.id))
@@ -328,18 +373,16 @@ impl SearchHitBody {
 }
 
 impl MatchingPerformance {
-    pub(crate) fn new(
-        catalog: &CatalogIndex,
-        shown: &Performance,
-        availability: Option<SeatAvailability>,
-    ) -> Self {
+    pub(crate) fn new(app: &App, catalog: &CatalogIndex, shown: &Performance) -> Self {
+        let availability = app.replica.context().spread.public_availability(shown, app.now_ms());
         let starts_at_ms = shown.schedule.starts_at_ms;
         Self {
             id: shown.id.to_string(),
             starts_at: format_timestamp(starts_at_ms),
             local_starts_at: format_local_time(starts_at_ms, &catalog.time_zone(shown.venue)),
-            free: availability.map(|availability| availability.free),
-            capacity: availability.map(|availability| availability.capacity),
+            free: availability.totals().map(|totals| totals.free),
+            capacity: availability.totals().map(|totals| totals.capacity),
+            availability: AvailabilityBody::new(&availability, shown.sale.currency),
             starts_at_ms,
         }
     }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use marquee_cluster::public_cache::SeatAvailability;
+use marquee_cluster::availability::PublicAvailability;
 use marquee_services::search::feed::Recommendations;
 use moka::sync::Cache;
 
@@ -25,7 +25,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The revision of the recommendations, and the source of their location.
 type Key = (u64, Option<&'static str>);
 /// The parts of an item that change without a new revision: its availability and price range.
-type Figures = (Option<SeatAvailability>, Option<(i64, i64)>);
+type Figures = (PublicAvailability, Option<(i64, i64)>);
 
 #[derive(Clone)]
 pub(super) struct FeedBodies(Cache<Key, Arc<CompressedFeed>>);
@@ -78,7 +78,9 @@ fn read_figures(app: &App, feed: &Recommendations) -> Vec<Figures> {
     let now_ms = app.now_ms();
     let performances = feed.picked.iter().map(|picked| &picked.performance);
     performances
-        .map(|shown| (spread.availability(shown.id), catalog.with_open_tiers(shown).price_range(now_ms)))
+        .map(|shown| {
+            (spread.public_availability(shown, now_ms), catalog.with_open_tiers(shown).price_range(now_ms))
+        })
         .collect()
 }
 

@@ -9,6 +9,7 @@ mod recommendations;
 
 use axum::Extension;
 use axum::extract::State;
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 pub use body::performer_path;
@@ -21,7 +22,7 @@ use serde::Deserialize;
 
 use self::body::{SearchOutcomeBody, SuggestionListBody};
 use self::locations::LocationParams;
-use self::params::{CallerLocation, SearchParams, SearchRequest, parse_near};
+use self::params::{CallerLocation, ConditionParams, SearchParams, SearchRequest, parse_near};
 use super::extract::Query;
 use super::problem::Problem;
 use super::routing::Routes;
@@ -43,24 +44,27 @@ pub(crate) fn router(app: &App) -> Routes {
 /// Search
 ///
 /// Searches events, venues, performers and help articles. The text can contain words in any order, typos,
-/// word prefixes and quoted phrases. It can also contain locations, dates and prices, as in
+/// word prefixes and quoted phrases. It can also contain locations, dates, times, audiences and prices, as in
 /// `jazz near 60601 this weekend under $50`. The response shows how the text was interpreted, and explicit
 /// parameters override the text. Each event appears once, with its best matching performance.
 #[utoipa::path(
-    get, path = routes::SEARCH.path, tag = "catalog", params(SearchParams, LocationParams),
+    get, path = routes::SEARCH.path, tag = "catalog", params(SearchParams, LocationParams, ConditionParams),
     responses((status = 200, description = "A page of results", body = SearchOutcomeBody)),
 )]
 async fn search(
     State(app): State<App>,
     Extension(lists): Extension<ListCache>,
     context: RequestContext,
-    uri: Uri,
-    headers: HeaderMap,
+    Parts { uri, headers, .. }: Parts,
     Query(params): Query<SearchParams>,
     Query(named): Query<LocationParams>,
+    Query(conditions): Query<ConditionParams>,
 ) -> Result<Response, Problem> {
     let location = CallerLocation::from(use_cases::locate_caller(&context).await);
-    let request = SearchRequest::parse(&app, &params, &named, &location)?;
+    let request = SearchRequest::parse(&app, &params, &named, &location)?.with_conditions(
+        &conditions.audience.unwrap_or_default(),
+        &conditions.time_of_day.unwrap_or_default(),
+    )?;
     let shop = Shop::at_root(&app.replica, context.seller_host.as_ref());
     let is_shared = request.is_shared && shop.seller().is_none();
     let near = request.query.near;
@@ -83,7 +87,8 @@ pub async fn search_with_alternatives(
     request: SearchRequest,
 ) -> Result<SearchOutcomeBody, Problem> {
     let search = Search::from(request).for_seller(shop.seller());
-    Ok(SearchOutcomeBody::new(app, shop, use_cases::search_with_alternatives(app, search).await?))
+    let (outcome, filter) = use_cases::search_with_filter(app, search).await?;
+    Ok(SearchOutcomeBody::new(app, shop, outcome, &filter))
 }
 
 /// Autocomplete parameters.

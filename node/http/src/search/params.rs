@@ -9,7 +9,8 @@ use marquee_search::places::{
     Country, LocalitySource, PlaceResolver, Point, ResolvedPlace, VenueLocations as _,
 };
 use marquee_search::query::{
-    ExtractedPlace, LocationConstraint, Money, PAGE_SIZE_MAX, Query, RADIUS_KM_DEFAULT, Sort, parse_amount,
+    Audience, ExtractedPlace, LocationConstraint, Money, PAGE_SIZE_MAX, Query, RADIUS_KM_DEFAULT, Sort,
+    TimeOfDay, parse_amount,
 };
 use marquee_services::search::documents::{accessibility_flag_for, timestamp_from_ms};
 use marquee_services::search::use_cases::{InferredLocation, Search};
@@ -62,7 +63,7 @@ pub struct SearchParams {
     pub currency: Option<String>,
     /// Only results in this language, given as a BCP 47 tag.
     pub language: Option<String>,
-    /// `true` to include only results with available tickets.
+    /// `true` to include only performances with tickets that the public can buy, if only a wheelchair space.
     pub available: Option<String>,
     /// Comma-separated features that results must all have: `wheelchair` (wheelchair spaces), `captions`,
     /// `audio_description`, `sign_language`, `hearing`, `relaxed`.
@@ -75,6 +76,18 @@ pub struct SearchParams {
     pub limit: Option<String>,
     /// The `next` value of the previous page.
     pub cursor: Option<String>,
+}
+
+/// Search parameters beyond [`SearchParams`].
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(super) struct ConditionParams {
+    /// Only events for this audience: `children`, `adults` (not made for children), `adults-only`, a person's age as in
+    /// `age-5`, or an exact rating as in `rated-16` and `rated-pg`.
+    pub(super) audience: Option<String>,
+    /// Earliest and latest start on the venue's clock, both inclusive: `18:00-20:30`, `21:00-`, `-16:59`. The day lasts
+    /// from 06:00 to 05:59.
+    pub(super) time_of_day: Option<String>,
 }
 
 /// The caller's inferred location, and whether it is specific to this caller.
@@ -90,6 +103,12 @@ impl CallerLocation {
     #[must_use]
     pub const fn at(point: Point) -> Self {
         Self { point: Some(point), is_own: true, country: None }
+    }
+
+    /// Returns whether this is the caller's location, and not just the node's own.
+    #[must_use]
+    pub const fn is_known(&self) -> bool {
+        self.is_own && self.point.is_some()
     }
 
     /// Adds the browser's country. Use it only for responses that are not shared between callers.
@@ -117,12 +136,20 @@ pub struct SearchRequest {
     pub(crate) is_shared: bool,
     first_day: Option<Date>,
     last_day: Option<Date>,
+    audience: Option<Audience>,
+    time_of_day: Option<TimeOfDay>,
+    is_location_guessed: bool,
+    uses_prices_left: bool,
 }
 
 impl From<SearchRequest> for Search {
     fn from(request: SearchRequest) -> Self {
         Self::new(request.query, request.place, request.wants_free)
             .on_days(request.first_day, request.last_day)
+            .at_times(request.time_of_day)
+            .for_audience(request.audience)
+            .with_guessed_location(request.is_location_guessed)
+            .with_prices_left(request.uses_prices_left)
     }
 }
 
@@ -198,7 +225,37 @@ impl SearchRequest {
             is_shared: place.is_some() || !location.is_own,
             first_day,
             last_day,
+            audience: None,
+            time_of_day: None,
+            is_location_guessed: place.is_none() && !location.is_own,
+            uses_prices_left: false,
         })
+    }
+
+    /// Sets the `audience` and `time_of_day` parameters. An empty text sets none.
+    ///
+    /// # Errors
+    /// `invalid-query` with the parameter's name.
+    pub fn with_conditions(mut self, audience: &str, time_of_day: &str) -> Result<Self, Problem> {
+        if !audience.trim().is_empty() {
+            let hint =
+                "use children, adults, adults-only, an age such as age-5, or a rating such as rated-16";
+            self.audience =
+                Some(Audience::from_word(audience.trim()).ok_or_else(|| invalid_param("audience", hint))?);
+        }
+        if !time_of_day.trim().is_empty() {
+            let hint = "enter a range such as 18:00-20:30, within a day that lasts from 06:00 to 05:59";
+            self.time_of_day =
+                Some(TimeOfDay::parse(time_of_day.trim()).ok_or_else(|| invalid_param("time_of_day", hint))?);
+        }
+        Ok(self)
+    }
+
+    /// Applies a maximum price to the tickets that are left, as pages do.
+    #[must_use]
+    pub const fn with_prices_left(mut self) -> Self {
+        self.uses_prices_left = true;
+        self
     }
 
     /// Sets the maximum price from user input such as `19,50` or `£20`.

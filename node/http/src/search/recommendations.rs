@@ -144,7 +144,6 @@ async fn read_feed(
 impl FeedBody {
     pub(super) fn new(app: &App, feed: Recommendations) -> Self {
         let catalog = app.replica.catalog_cache().read();
-        let spread = &app.replica.context().spread;
         let now_ms = app.now_ms();
         let item = |picked: Recommendation| {
             let Recommendation { event, performance, distance_km, because } = picked;
@@ -170,11 +169,7 @@ impl FeedBody {
                 distance_km: distance_km.map(|km| (km * 10.0).round() / 10.0),
                 prices,
                 rating: Some(RatingBody::for_event(&catalog, event.id)).filter(|rating| rating.count > 0),
-                performance: MatchingPerformance::new(
-                    &catalog,
-                    &performance,
-                    spread.availability(performance.id),
-                ),
+                performance: MatchingPerformance::new(app, &catalog, &performance),
                 because: RecommendationReasonBody { reason, name },
             }
         };

@@ -1,15 +1,32 @@
 //! One event, venue or performer in the search results.
 
+use marquee_cluster::availability::PublicAvailability;
 use marquee_http::App;
 use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::api::start_text::format_start;
 use marquee_http::search::body::{HighlightedText, SearchHitBody};
-use marquee_services::search::availability::lowest_price_at_start;
+use marquee_ledger::terms::PerformanceStatus;
 use marquee_state::catalog::cache::CatalogIndex;
+use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Texts};
 
 use crate::catalog::images::ImageView;
-use crate::catalog::sale_state::SaleState;
+use crate::catalog::sale_state::{SaleState, availability_note};
+
+/// Maximum number of an event's performances among which its lowest price is sought.
+const PERFORMANCES_MAX: usize = 60;
+/// A card shows the number of tickets left once it is this low.
+const FEW_TICKETS: u32 = 20;
+
+/// The parts of a search that affect all its cards.
+#[derive(Clone, Copy)]
+pub(super) struct CardOptions {
+    /// Whether distances are measured from the visitor or a searched location, and not from the node.
+    pub(super) has_origin: bool,
+    /// Whether the price is that of the matching performance, instead of the event's lowest.
+    pub(super) is_for_performance: bool,
+    pub(super) now_ms: u64,
+}
 
 pub(super) struct ResultCard {
     pub(super) picture: Option<ImageView>,
@@ -17,6 +34,7 @@ pub(super) struct ResultCard {
     pub(super) class: &'static str,
     pub(super) href: String,
     pub(super) kind: String,
+    pub(super) age_rating: String,
     pub(super) title: Vec<HighlightSpan>,
     pub(super) people: String,
     pub(super) when: Option<FormattedTime>,
@@ -38,17 +56,18 @@ pub(super) struct HighlightSpan {
 }
 
 impl ResultCard {
-    /// With `has_dates`, the price is that of the matching performance, instead of the event's lowest.
     pub(super) fn new(
         app: &App,
         catalog: &CatalogIndex,
         texts: Texts,
         item: SearchHitBody,
-        has_dates: bool,
-        now_ms: u64,
+        options: CardOptions,
     ) -> Self {
+        let now_ms = options.now_ms;
+        let event =
+            item.id.parse().ok().and_then(|id| catalog.event(id)).filter(|_event| item.class == "event");
         let picture = match item.class {
-            "event" => item.id.parse().ok().and_then(|id| Some(ImageView::poster(catalog.event(id)?))),
+            "event" => event.map(|event| ImageView::poster(event)),
             "venue" => {
                 item.id.parse().ok().and_then(|id| Some(ImageView::venue_backdrop(catalog.venue(id)?)))
             }
@@ -57,23 +76,26 @@ impl ResultCard {
         let zone = item.venue.as_ref().map(|venue| venue.time_zone());
         let when = item.performance.as_ref().zip(zone);
         let when = when.map(|(shown, zone)| format_start(texts, shown.starts_at_ms, &zone, now_ms));
-        let free = item.performance.as_ref().and_then(|shown| shown.free);
         let performance =
             item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));
-        let notice = performance.and_then(|performance| {
-            SaleState::of(app, performance, free == Some(0), now_ms).notice(app, texts, performance, now_ms)
-        });
-        let note = match (item.class, free) {
-            ("event", _) if when.is_none() => texts.t("no-dates-yet").into_owned(),
-            (_, Some(free)) if free <= 20 => texts.count("places-left", free),
-            _other => String::new(),
+        let spread = &app.replica.context().spread;
+        let availability =
+            performance.map(|shown| spread.public_availability(shown, now_ms)).unwrap_or_default();
+        let note = match (performance, event) {
+            (Some(shown), _) => sale_note(app, texts, shown, &availability, now_ms).unwrap_or_default(),
+            (None, Some(event)) if catalog.showtimes(event.id, 0).next().is_some() => {
+                texts.t("search-no-upcoming-dates").into_owned()
+            }
+            (None, Some(_event)) => texts.t("no-dates-yet").into_owned(),
+            (None, None) => String::new(),
         };
-        let own_price = performance.filter(|_| has_dates).and_then(|performance| {
-            let lowest = lowest_price_at_start(catalog, performance, now_ms)?;
-            Some(texts.money(lowest, performance.sale.currency))
-        });
-        let from = item.prices.as_ref().and_then(|prices| {
-            Some(texts.money(i64::try_from(prices.min).ok()?, prices.currency.parse().ok()?))
+        let from = performance.zip(availability.starting_price()).map(|(shown, own)| {
+            let lowest = if options.is_for_performance {
+                None
+            } else {
+                lowest_price_of_run(app, catalog, shown, now_ms)
+            };
+            texts.money(lowest.unwrap_or(own).min(own), shown.sale.currency)
         });
         let order_fees = performance.and_then(|performance| order_fee_notice(texts, performance));
         let country = item.venue.as_ref().map_or("", |venue| venue.country());
@@ -83,22 +105,51 @@ impl ResultCard {
             picture,
             is_promoted: item.is_promoted,
             kind: texts.word("kind", item.kind),
+            age_rating: event.map_or_else(String::new, |event| event.facts.age_rating.clone()),
             title: split_highlights(item.title),
             people: texts.list(&item.performers),
             place: item.venue.as_ref().map_or_else(String::new, |venue| {
                 if item.class == "venue" { venue.display_location() } else { venue.display_name() }
             }),
-            distance: item.distance_km.map(|km| texts.distance(km, country)),
+            distance: item.distance_km.filter(|_km| options.has_origin).map(|km| texts.distance(km, country)),
             snippet: item.snippet.map(split_highlights).unwrap_or_default(),
-            is_sold_out: free == Some(0),
+            is_sold_out: availability.is_sold_out(),
             stars: rating.map(|mean| (mean * 10.0).round() as u64),
             href: item.path,
             when,
-            from: own_price.or(from),
+            from,
             order_fees,
-            note: notice.unwrap_or(note),
+            note,
         }
     }
+}
+
+fn sale_note(
+    app: &App,
+    texts: Texts,
+    shown: &Performance,
+    availability: &PublicAvailability,
+    now_ms: u64,
+) -> Option<String> {
+    let state = SaleState::of(app, shown, availability.is_sold_out(), now_ms);
+    availability_note(texts, availability)
+        .filter(|_note| matches!(state, SaleState::OnSale | SaleState::SoldOut))
+        .or_else(|| state.notice(app, texts, shown, now_ms))
+        .or_else(|| {
+            Some(texts.count("places-left", availability.left().filter(|left| *left <= FEW_TICKETS)?))
+        })
+}
+
+/// Returns the lowest "from" price among a performance and the next ones of its event at its venue.
+fn lowest_price_of_run(app: &App, catalog: &CatalogIndex, first: &Performance, now_ms: u64) -> Option<i64> {
+    catalog
+        .listed_showtimes_at(first.event, first.venue, now_ms)
+        .take(PERFORMANCES_MAX)
+        .filter(|shown| {
+            shown.status == PerformanceStatus::Scheduled && shown.sale.currency == first.sale.currency
+        })
+        .filter_map(|shown| app.replica.context().spread.public_availability(shown, now_ms).starting_price())
+        .min()
 }
 
 /// Splits a text into highlighted and plain spans.

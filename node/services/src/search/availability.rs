@@ -1,69 +1,98 @@
-//! The availability and prices of single performances, which the search index lacks.
+//! The availability, prices and accessibility of single performances, which the search index lacks.
 
 use std::sync::Arc;
 
 use jiff::Timestamp;
 use marquee_cluster::public_cache::PublicCache;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, PerformanceId};
-use marquee_search::document::DocumentKey;
+use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_search::document::{Accessibility, DocumentKey};
 use marquee_search::query::Money;
 use marquee_state::catalog::CatalogCache;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 
+use super::documents::accessibility_flags;
 use crate::NodeServices;
 use crate::selling::SalesService;
 
-/// Ticket availability lookup for searches that run on another thread.
-pub(super) struct AvailabilityLookup {
+/// The conditions of a search that one and the same performance must meet. It can be used on another thread.
+#[derive(Clone)]
+pub struct PerformanceFilter {
     copy: Arc<CatalogCache>,
     spread: Arc<PublicCache>,
     selling: SalesService,
+    now_ms: u64,
+    pub(super) only_available: bool,
+    pub(super) price_max: Option<Money>,
+    /// Whether `price_max` applies to the tickets that are left, instead of all public prices.
+    pub(super) uses_prices_left: bool,
+    pub(super) accessibility: Accessibility,
 }
 
-impl AvailabilityLookup {
-    pub(super) fn new(node: &dyn NodeServices) -> Self {
+impl PerformanceFilter {
+    /// Creates a filter that every scheduled performance passes.
+    #[must_use]
+    pub fn new(node: &dyn NodeServices) -> Self {
         Self {
             copy: Arc::clone(node.replica().catalog_cache()),
             spread: Arc::clone(&node.replica().context().spread),
             selling: node.selling().clone(),
+            now_ms: node.replica().now_ms(),
+            only_available: false,
+            price_max: None,
+            uses_prices_left: false,
+            accessibility: Accessibility::NONE,
         }
     }
 
-    /// Returns whether the performance of the indexed event and venue (`key`) that starts at `start` has
-    /// available tickets. Unknown availability counts as available.
-    pub(super) fn is_available_at(&self, key: DocumentKey, start: Timestamp) -> bool {
-        let catalog = self.copy.read();
-        find_performance_by_start(&catalog, key, start)
-            .is_none_or(|performance| self.has_available_seats(performance.id))
-    }
-
-    /// Returns whether a performance at `start` has a starting price of at most `max`. The index has checked the
-    /// currency.
-    pub(super) fn is_affordable_at(
+    /// Finds the matching performance of an indexed event and venue at `start`. If several halls have one, it prefers
+    /// one that is not sold out.
+    #[must_use]
+    pub fn find<'c>(
         &self,
+        catalog: &'c CatalogIndex,
         key: DocumentKey,
         start: Timestamp,
-        max: Money,
-        now_ms: u64,
-    ) -> bool {
+    ) -> Option<&'c Arc<Performance>> {
+        let matching = performances_at(catalog, key, start).filter(|shown| self.accepts(catalog, shown));
+        matching.min_by_key(|shown| self.spread.public_availability(shown, self.now_ms).has_none_left())
+    }
+
+    pub(super) fn has_conditions(&self) -> bool {
+        self.only_available || self.price_max.is_some() || self.accessibility != Accessibility::NONE
+    }
+
+    pub(super) fn has_match_at(&self, key: DocumentKey, start: Timestamp) -> bool {
         let catalog = self.copy.read();
-        find_performance_by_start(&catalog, key, start)
-            .and_then(|performance| lowest_price_at_start(&catalog, performance, now_ms))
-            .is_none_or(|lowest| lowest.unsigned_abs() <= max.minor)
+        performances_at(&catalog, key, start).any(|shown| self.accepts(&catalog, shown))
     }
 
-    pub(super) fn has_available_seats(&self, performance: PerformanceId) -> bool {
-        has_free_seats(&self.spread, performance) && !self.selling.is_online_sale_stopped(performance)
+    /// Returns whether a performance is on sale and not sold out. Wheelchair spaces alone are no reason to recommend it.
+    pub(super) fn can_recommend(&self, id: PerformanceId) -> bool {
+        let has_seats =
+            |shown: &Arc<Performance>| !self.spread.public_availability(shown, self.now_ms).has_none_left();
+        self.copy.read().performance(id).is_some_and(has_seats) && !self.selling.is_online_sale_stopped(id)
     }
-}
 
-/// Returns whether a performance is scheduled and not sold out. Unknown availability counts as available.
-pub(super) fn has_free_seats(spread: &PublicCache, performance: PerformanceId) -> bool {
-    spread
-        .availability(performance)
-        .is_none_or(|availability| availability.is_scheduled && availability.free > 0)
+    fn accepts(&self, catalog: &CatalogIndex, shown: &Performance) -> bool {
+        let availability = || self.spread.public_availability(shown, self.now_ms);
+        let is_affordable = |max: Money| {
+            let lowest = if self.uses_prices_left {
+                availability().starting_price()
+            } else {
+                catalog.with_open_tiers(shown).starting_price(self.now_ms)
+            };
+            let is_comparable = lowest == Some(0) || shown.sale.currency.code() == max.currency.code();
+            is_comparable && lowest.is_some_and(|lowest| lowest.unsigned_abs() <= max.minor)
+        };
+        shown.status == PerformanceStatus::Scheduled
+            && (self.accessibility == Accessibility::NONE
+                || accessibility_flags(catalog, &[shown]).has(self.accessibility))
+            && self.price_max.is_none_or(is_affordable)
+            && (!self.only_available
+                || availability().has_tickets() && !self.selling.is_online_sale_stopped(shown.id))
+    }
 }
 
 /// Returns the lowest starting price of a performance and of those of its event in the venue's other halls at that time.
@@ -87,10 +116,17 @@ pub fn find_performance_by_start(
     key: DocumentKey,
     start: Timestamp,
 ) -> Option<&Arc<Performance>> {
-    let start_s = u64::try_from(start.as_second()).ok()?;
-    let ahead = catalog.showtimes(EventId(key.id), start_s * 1_000);
+    performances_at(catalog, key, start).next()
+}
+
+fn performances_at(
+    catalog: &CatalogIndex,
+    key: DocumentKey,
+    start: Timestamp,
+) -> impl Iterator<Item = &Arc<Performance>> {
     // The search index stores times in seconds.
-    ahead
-        .take_while(|shown| shown.schedule.starts_at_ms / 1_000 == start_s)
-        .find(|shown| shown.venue.0 == key.at)
+    let start_s = u64::try_from(start.as_second()).unwrap_or(0);
+    catalog
+        .showtimes_at(EventId(key.id), VenueId(key.at), start_s * 1_000)
+        .take_while(move |shown| shown.schedule.starts_at_ms / 1_000 == start_s)
 }

@@ -1,21 +1,18 @@
 //! Builds the search documents for events, venues and performers.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use jiff::Timestamp;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
 use marquee_search::document::{
-    Accessibility, Currency, Document, DocumentKey, EntityClass, Kind, PriceRange, Rating, VenueLocation,
+    Accessibility, Currency, Document, DocumentExtension, DocumentKey, EntityClass, Kind, PriceRange, Rating,
+    VenueLocation,
 };
 use marquee_search::fold::fold;
 use marquee_search::places::Point;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Aid, Event, Performance, Venue};
-
-/// A search for children finds the events whose age rating admits this age.
-const CHILD_AGE_MAX: u8 = 8;
 
 /// A lookup of the number of seats sold for a performance.
 pub type SoldSeatsLookup<'a> = &'a dyn Fn(PerformanceId) -> u64;
@@ -55,18 +52,24 @@ pub fn event_documents(
     documents
 }
 
-/// Returns the periods in which a document's performances have started and are still on sale.
-pub(super) fn late_sales(catalog: &CatalogIndex, key: DocumentKey, now_ms: u64) -> Vec<Range<Timestamp>> {
+/// Returns an event's age rating, and the periods in which its performances have started and are still on sale.
+pub(super) fn document_extension(catalog: &CatalogIndex, key: DocumentKey, now_ms: u64) -> DocumentExtension {
+    let mut extension = DocumentExtension::default();
+    let Some(event) = catalog.event(EventId(key.id)).filter(|_event| key.class == EntityClass::Event) else {
+        return extension;
+    };
+    extension.age_rating.clone_from(&event.facts.age_rating);
     let period = |performance: &Performance| {
         let schedule = performance.schedule;
         Some(timestamp_from_ms(schedule.starts_at_ms)?..timestamp_from_ms(schedule.sold_until_ms())?)
     };
-    catalog
-        .listed_showtimes_at(EventId(key.id), VenueId(key.at), now_ms)
+    extension.late_sales = catalog
+        .listed_showtimes_at(event.id, VenueId(key.at), now_ms)
         .filter(|performance| performance.status == PerformanceStatus::Scheduled)
         .filter_map(|performance| period(performance))
         .filter(|period| !period.is_empty())
-        .collect()
+        .collect();
+    extension
 }
 
 fn base_document(event: &Event, key: DocumentKey) -> Document {
@@ -100,22 +103,15 @@ fn event_at_venue_document(
 /// Appends the other facts that people search for, such as "IMAX". A result's excerpt then shows why it matched.
 fn searchable_description(event: &Event, shown: &[&Performance]) -> String {
     let facts = &event.facts;
-    let rating = &facts.age_rating;
-    let minimum_age =
-        rating.split(|c: char| !c.is_ascii_digit()).find_map(|digits| digits.parse::<u8>().ok());
-    let is_for_all = matches!(fold(rating).as_str(), "g" | "u" | "all ages");
-    let admits_children = minimum_age.map_or(is_for_all, |age| age <= CHILD_AGE_MAX);
-    let rating = if admits_children { format!("Children: {rating}") } else { rating.clone() };
-    let mut parts = vec![facts.description.clone(), facts.host.clone(), rating];
+    let mut parts = vec![facts.description.clone(), facts.host.clone(), facts.age_rating.clone()];
     let formats: BTreeSet<_> = shown.iter().flat_map(|shown| &shown.formats).collect();
     parts.extend(formats.into_iter().map(|format| format.word().to_uppercase()));
     parts.retain(|part| !part.is_empty());
     parts.join(" · ")
 }
 
-/// Returns the union of the halls' and performances' accessibility features. A search for several features
-/// may therefore match on different performances.
-fn accessibility_flags(catalog: &CatalogIndex, shown: &[&Performance]) -> Accessibility {
+/// Returns the union of the halls' and performances' accessibility features.
+pub(super) fn accessibility_flags(catalog: &CatalogIndex, shown: &[&Performance]) -> Accessibility {
     let has_wheelchairs = shown.iter().any(|shown| {
         let map = catalog.hall(shown.hall).and_then(|hall| hall.map_summary(shown.seat_map_version));
         map.is_some_and(|map| map.accessible > 0)

@@ -12,7 +12,7 @@ use moka::sync::Cache;
 
 use super::SearchError;
 use super::account_cache::{Activity, MAX_AGE};
-use super::availability::{AvailabilityLookup, has_free_seats};
+use super::availability::PerformanceFilter;
 use super::recommendations::{Recommendation, SearchArea, TasteProfile};
 use crate::organizations::storefronts::Shop;
 use crate::{NodeServices, Problem, RequestContext, kinds};
@@ -150,7 +150,8 @@ fn are_all_available(node: &dyn NodeServices, picked: &[Recommendation]) -> bool
     let spread = &node.replica().context().spread;
     let now_ms = node.replica().clock_ms();
     picked.iter().all(|Recommendation { performance, .. }| {
-        now_ms < performance.schedule.starts_at_ms && has_free_seats(spread, performance.id)
+        now_ms < performance.schedule.starts_at_ms
+            && !spread.public_availability(performance, now_ms).has_none_left()
     })
 }
 
@@ -176,20 +177,19 @@ async fn pick_recommendations(
                 SearchError::Stopping => Problem::new(kinds::STOPPING),
                 SearchError::Index(failed) => Problem::internal(failed),
             })?;
-        let availability = AvailabilityLookup::new(node);
+        let availability = PerformanceFilter::new(node);
         let catalog = node.replica().catalog_cache().read();
         let mut candidates = taste.with_followed(
             &catalog,
             &candidates,
             near,
-            |id| availability.has_available_seats(id),
+            |id| availability.can_recommend(id),
             node.replica().clock_ms(),
         );
         candidates.retain(|candidate| {
             catalog.event(EventId(candidate.key.id)).is_some_and(|event| shop.includes(event))
         });
-        let picked =
-            taste.recommend(&catalog, &candidates, from, |id| availability.has_available_seats(id), limit);
+        let picked = taste.recommend(&catalog, &candidates, from, |id| availability.can_recommend(id), limit);
         let is_near = |one: &Recommendation| one.distance_km.is_none_or(|km| km <= radius_km);
         if picked.iter().any(is_near) || radius_km == 0.0 {
             return Ok(picked);

@@ -2,16 +2,14 @@
 //! performances, and compares everything at startup and after failures.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use jiff::Timestamp;
 use marquee_cluster::load::{LoadShedder, WorkClass};
 use marquee_cluster::workers::{self, Workers};
 use marquee_ledger::rows_read;
 use marquee_ledger::{EventId, PerformanceId, VenueId};
-use marquee_search::document::{Document, DocumentKey, EntityClass};
+use marquee_search::document::{Document, DocumentExtension, DocumentKey, EntityClass};
 use marquee_search::fold::fold;
 use marquee_search::index::IndexError;
 use marquee_search::writer::{IndexRebuild, Writer};
@@ -21,7 +19,9 @@ use tokio::task::JoinError;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::documents::{event_documents, late_sales, performer_document, performer_key, venue_document};
+use super::documents::{
+    document_extension, event_documents, performer_document, performer_key, venue_document,
+};
 use super::nearby::{GridSquare, grid_square_of};
 use super::{IndexingProgress, SearchService, help};
 
@@ -218,14 +218,14 @@ impl Indexer {
     }
 
     /// The catalog may have changed since the document was built, but its event is then indexed again.
-    fn late_sales(&self, document: &Document) -> Vec<Range<Timestamp>> {
-        late_sales(&self.finder.copy.read(), document.key, (self.clock)())
+    fn extension(&self, document: &Document) -> DocumentExtension {
+        document_extension(&self.finder.copy.read(), document.key, (self.clock)())
     }
 
     fn put_document(&mut self, document: &Document) -> Result<(), IndexError> {
         self.put.extend(document_grid_square(document));
-        let late_sales = self.late_sales(document);
-        self.writer()?.put_with_late_sales(document, &late_sales)
+        let extension = self.extension(document);
+        self.writer()?.put_extended(document, &extension)
     }
 
     fn commit(&mut self) -> Result<(), IndexError> {
@@ -309,7 +309,8 @@ impl Indexer {
         self.people = PerformerIndex::default();
         self.writer()?;
         self.for_each_document(false, |worker, document| {
-            if held.remove(&document.key) != Some(document.fingerprint_with(&worker.late_sales(document))) {
+            if held.remove(&document.key) != Some(document.fingerprint_extended(&worker.extension(document)))
+            {
                 changed += 1;
                 worker.put_document(document)?;
             }
@@ -334,7 +335,7 @@ impl Indexer {
         let mut rebuild: IndexRebuild = self.finder.index.rebuild(|_documents| {})?;
         self.for_each_document(true, |worker, document| {
             worker.put.extend(document_grid_square(document));
-            rebuild.put_with_late_sales(document, &worker.late_sales(document))
+            rebuild.put_extended(document, &worker.extension(document))
         })?;
         self.writer = Some(rebuild.finish(&[])?);
         self.publish_commit();
@@ -389,12 +390,12 @@ impl Indexer {
     fn build_documents(&mut self, events: &[EventId], venues: &[VenueId]) -> DocumentBatch {
         let now_ms = (self.clock)();
         let spread = &self.finder.spread;
-        let sold = |performance: PerformanceId| {
-            spread
-                .availability(performance)
-                .map_or(0, |told| u64::from(told.capacity.saturating_sub(told.free)))
-        };
         let catalog: &CatalogIndex = &self.finder.copy.read();
+        let sold = |id: PerformanceId| {
+            let Some(performance) = catalog.performance(id) else { return 0 };
+            let availability = spread.public_availability(performance, now_ms);
+            availability.left().map_or(0, |left| u64::from(availability.capacity().saturating_sub(left)))
+        };
         for event in events {
             let ends = catalog.listed_showtimes(*event, now_ms).filter_map(|shown| {
                 catalog.with_open_tiers(shown).current_tier(now_ms).map(|(_tier, ends_ms)| ends_ms)

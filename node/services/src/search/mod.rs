@@ -48,6 +48,7 @@ use marquee_search::index::{Index, IndexError, Options};
 use marquee_search::places::Point;
 use marquee_search::query::VenueZones;
 use marquee_state::catalog::CatalogCache;
+use marquee_state::catalog::entity::Performance;
 use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore, watch};
@@ -177,9 +178,9 @@ impl SearchService {
         }
         let finder = Arc::clone(self);
         let filled = self.run_search(move |_index| {
-            let free = |id| finder.spread.availability(id);
+            let availability = |shown: &Performance| finder.spread.public_availability(shown, now_ms);
             finder.shelves.get_with(key, || {
-                Arc::new(ThemedLists::for_location(&finder.copy.read(), near, now_ms, free))
+                Arc::new(ThemedLists::build(&finder.copy.read(), near, now_ms, &availability))
             })
         });
         filled.await.unwrap_or_default()

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use jiff::civil::Weekday;
 use jiff::tz::TimeZone;
+use marquee_cluster::availability::PublicAvailability;
 use marquee_cluster::public_cache::SeatAvailability;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{PerformanceId, VenueId};
@@ -44,19 +45,19 @@ pub struct ThemedLists {
     pub weekend: Vec<ListedEvent>,
     /// Recently announced events, newest first.
     pub announced: Vec<ListedEvent>,
-    /// Events that are nearly sold out; see [`is_nearly_sold_out`].
+    /// Events that are nearly sold out; see [`PublicAvailability::is_nearly_sold_out`].
     pub last_seats: Vec<ListedEvent>,
 }
 
-/// Returns whether some seats are available, but at most a tenth of the capacity.
+/// Use [`PublicAvailability::is_nearly_sold_out`]. This function also counts seats that the public cannot buy.
+#[doc(hidden)]
 #[must_use]
 pub const fn is_nearly_sold_out(free: SeatAvailability) -> bool {
     free.free > 0 && free.free <= free.capacity / 10
 }
 
 impl ThemedLists {
-    /// Builds the themed lists for a location. Without a location, uses the venues with the soonest
-    /// performances.
+    /// Builds the themed lists from seat totals, so that seats count even if the public cannot buy them.
     #[must_use]
     pub fn for_location(
         catalog: &CatalogIndex,
@@ -64,13 +65,26 @@ impl ThemedLists {
         now_ms: u64,
         free: impl Fn(PerformanceId) -> Option<SeatAvailability>,
     ) -> Self {
+        Self::build(catalog, near, now_ms, &|shown| {
+            free(shown.id).map(PublicAvailability::from).unwrap_or_default()
+        })
+    }
+
+    /// Builds the themed lists for a location. Without a location, uses the venues with the soonest
+    /// performances.
+    pub(super) fn build(
+        catalog: &CatalogIndex,
+        near: Option<Point>,
+        now_ms: u64,
+        availability: &dyn Fn(&Performance) -> PublicAvailability,
+    ) -> Self {
         let mut dates = Vec::new();
         for venue in nearest_venues(catalog, near, now_ms) {
             let zone = catalog.time_zone(venue);
             let is_available = |shown: &&Arc<Performance>| {
                 shown.status == PerformanceStatus::Scheduled
                     && now_ms < shown.schedule.sold_until_ms()
-                    && free(shown.id).is_none_or(|free| free.free > 0)
+                    && !availability(shown).has_none_left()
             };
             // At a busy venue, a promoted or newly announced event can open after all the performances considered.
             let firsts = catalog
@@ -118,7 +132,7 @@ impl ThemedLists {
             weekend: shelf(MAX_EVENTS_PER_LIST, &|_shown, occasion| occasion.is_weekend),
             announced: all.iter().rev().take_while(is_new).take(MAX_EVENTS_PER_LIST).cloned().collect(),
             last_seats: shelf(MAX_EVENTS_PER_LIST, &|shown, _occasion| {
-                free(shown.id).is_some_and(is_nearly_sold_out)
+                availability(shown).is_nearly_sold_out()
             }),
         }
     }

@@ -8,14 +8,15 @@ use marquee_cluster::geo::{IpPrefix, LocationSource};
 use marquee_compile_once::compile_once;
 use marquee_ledger::OrganizationId;
 use marquee_search::AvailabilityCheck;
+use marquee_search::index::Index;
 use marquee_search::places::{PlaceResolver, Point, resolve_account_postal_code};
 use marquee_search::query::{
-    ExtractedPlace, Money, Query, Refusal, Results, Scope, SearchError, SearchOutcome,
+    Audience, ExtractedPlace, Query, Refusal, Results, Scope, SearchError, SearchOutcome, TimeOfDay,
 };
 use marquee_search::suggest::Suggestion;
 use marquee_state::accounts::Account;
 
-use super::availability::AvailabilityLookup;
+use super::availability::PerformanceFilter;
 use crate::report_params::invalid_param;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
@@ -41,13 +42,28 @@ pub struct Search {
     seller: Option<OrganizationId>,
     first_day: Option<Date>,
     last_day: Option<Date>,
+    audience: Option<Audience>,
+    time_of_day: Option<TimeOfDay>,
+    is_location_guessed: bool,
+    uses_prices_left: bool,
 }
 
 impl Search {
     /// `place` names the query's location filter in the results.
     #[must_use]
     pub const fn new(query: Query, place: Option<ExtractedPlace>, only_available: bool) -> Self {
-        Self { query, place, only_available, seller: None, first_day: None, last_day: None }
+        Self {
+            query,
+            place,
+            only_available,
+            seller: None,
+            first_day: None,
+            last_day: None,
+            audience: None,
+            time_of_day: None,
+            is_location_guessed: false,
+            uses_prices_left: false,
+        }
     }
 
     /// Restricts the search to these days at each venue. Both are inclusive.
@@ -55,6 +71,34 @@ impl Search {
     pub const fn on_days(mut self, first: Option<Date>, last: Option<Date>) -> Self {
         self.first_day = first;
         self.last_day = last;
+        self
+    }
+
+    /// Restricts the search to these start times at each venue, whatever its text says.
+    #[must_use]
+    pub const fn at_times(mut self, time_of_day: Option<TimeOfDay>) -> Self {
+        self.time_of_day = time_of_day;
+        self
+    }
+
+    /// Restricts the search to events that suit an audience, whatever its text says.
+    #[must_use]
+    pub const fn for_audience(mut self, audience: Option<Audience>) -> Self {
+        self.audience = audience;
+        self
+    }
+
+    /// A guessed location, such as the node's own, affects the ranking but does not answer "near me".
+    #[must_use]
+    pub const fn with_guessed_location(mut self, is_guessed: bool) -> Self {
+        self.is_location_guessed = is_guessed;
+        self
+    }
+
+    /// Applies a maximum price to the tickets that are left, as pages do, instead of all public prices.
+    #[must_use]
+    pub const fn with_prices_left(mut self, uses_prices_left: bool) -> Self {
+        self.uses_prices_left = uses_prices_left;
         self
     }
 
@@ -90,7 +134,7 @@ pub async fn search(node: &dyn NodeServices, request: Search) -> Result<Results,
     Ok(search_with_alternatives(node, request).await?.results)
 }
 
-/// Like [`search`]. If the words match nothing, also returns what is on at the query's location and dates.
+/// Like [`search`]. If the words match nothing, also returns the other events that meet the conditions.
 ///
 /// # Errors
 /// See [`search`].
@@ -99,44 +143,74 @@ pub async fn search_with_alternatives(
     node: &dyn NodeServices,
     request: Search,
 ) -> Result<SearchOutcome, Problem> {
-    let Search { query, place, only_available, seller, first_day, last_day } = request;
+    Ok(search_with_filter(node, request).await?.0)
+}
+
+/// Like [`search_with_alternatives`]. Also returns the filter that selects each result's performance.
+///
+/// # Errors
+/// See [`search`].
+#[compile_once]
+pub async fn search_with_filter(
+    node: &dyn NodeServices,
+    request: Search,
+) -> Result<(SearchOutcome, PerformanceFilter), Problem> {
     let mut scope = Scope::default();
-    scope.events = seller.map(|seller| current_event_ids(node, seller));
+    scope.events = request.seller.map(|seller| current_event_ids(node, seller));
     scope.zones = node.finder().venue_zones();
-    scope.first_day = first_day;
-    scope.last_day = last_day;
-    let now_ms = node.replica().now_ms();
+    scope.first_day = request.first_day;
+    scope.last_day = request.last_day;
+    scope.audience = request.audience;
+    scope.time_of_day = request.time_of_day;
+    scope.is_near_guessed = request.is_location_guessed;
+    let mut filter = PerformanceFilter::new(node);
+    filter.only_available = request.only_available;
+    filter.price_max = request.query.filters.price_max;
+    filter.uses_prices_left = request.uses_prices_left;
+    filter.accessibility = request.query.filters.accessibility;
+    let Search { query, place, .. } = request;
     let zone = query.zone.clone();
-    let availability = AvailabilityLookup::new(node);
-    let mut found = node
-        .finder()
-        .run_search(move |index| {
-            let search_within = |query: &Query, price_max: Option<Money>| {
-                let is_wanted = |key, start| {
-                    (!only_available || availability.is_available_at(key, start))
-                        && price_max.is_none_or(|max| availability.is_affordable_at(key, start, max, now_ms))
-                };
-                let needs_check = only_available || price_max.is_some();
-                index.search_in(&scope, query, needs_check.then_some(&is_wanted as AvailabilityCheck<'_>))
-            };
-            // The index has only an event's lowest price on any day, and a price in the text is known only afterward.
-            let search_index = |query: &Query| {
-                let found = search_within(query, query.filters.price_max)?;
-                let in_text = found.results.understood.price_max;
-                if in_text.is_some() { search_within(query, in_text) } else { Ok(found) }
-            };
-            if seller.is_some() || first_day.is_some() || last_day.is_some() {
-                search_index(&query)
-            } else {
-                super::help::search_with_articles(&query, search_index)
-            }
-        })
-        .await
-        .ok_or_else(|| Problem::new(kinds::STOPPING))?
-        .map_err(search_error_problem)?;
+    let search = move |index: &Index| {
+        let is_for_events = scope.events.is_some()
+            || scope.first_day.or(scope.last_day).is_some()
+            || scope.audience.is_some()
+            || scope.time_of_day.is_some();
+        let mut search_index = |query: &Query| search_performances(index, &scope, query, &mut filter);
+        let found = if is_for_events {
+            search_index(&query)
+        } else {
+            super::help::search_with_articles(&query, search_index)
+        };
+        found.map(|found| (found, filter))
+    };
+    let found = node.finder().run_search(search).await;
+    let (mut found, filter) =
+        found.ok_or_else(|| Problem::new(kinds::STOPPING))?.map_err(search_error_problem)?;
     found.results.understood.place = place.or(found.results.understood.place);
     found.results.understood.zone.get_or_insert(zone);
-    Ok(found)
+    Ok((found, filter))
+}
+
+/// Searches again if the text adds conditions to `filter`. They are known only after a search, and the index has only an
+/// event's lowest price on any day.
+fn search_performances(
+    index: &Index,
+    scope: &Scope,
+    query: &Query,
+    filter: &mut PerformanceFilter,
+) -> Result<SearchOutcome, SearchError> {
+    let search = |filter: &PerformanceFilter| {
+        let is_wanted = |key, start| filter.has_match_at(key, start);
+        index.search_in(scope, query, filter.has_conditions().then_some(&is_wanted as AvailabilityCheck<'_>))
+    };
+    let found = search(filter)?;
+    let price_max = found.results.understood.price_max;
+    if price_max.is_none() && !found.conditions.only_available {
+        return Ok(found);
+    }
+    filter.price_max = filter.price_max.or(price_max);
+    filter.only_available |= found.conditions.only_available;
+    search(filter)
 }
 
 /// Returns names that start with the text, allowing for typos.

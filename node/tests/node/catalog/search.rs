@@ -238,6 +238,8 @@ async fn invalid_queries_get_helpful_errors() {
         ("price_max=1.234".to_owned(), "invalid-query"),
         ("price_max=99999999999999999999".to_owned(), "invalid-query"),
         ("currency=DOLLARS".to_owned(), "invalid-query"),
+        ("audience=dogs".to_owned(), "invalid-query"),
+        ("time_of_day=20:00-18:00".to_owned(), "invalid-query"),
         ("sort=best".to_owned(), "invalid-query"),
         ("limit=0".to_owned(), "invalid-query"),
         ("limit=101".to_owned(), "invalid-query"),
@@ -355,6 +357,31 @@ async fn unmatched_words_offer_the_events_at_the_location() {
     assert_eq!(found["alternatives"][0]["title"]["text"], "Harbour Lights");
     let page = show.get("/search?q=xyzzy+in+Berkeley", &[("accept", "text/html")]).await;
     assert_shows(&page, 200, &["Nothing matches “xyzzy” near Berkeley, CA", "Harbour Lights"]);
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_page_shows_its_conditions_and_asks_for_an_unknown_location() {
+    let show = SalesFixture::open().await;
+    let facts = build_event_facts("Paper Boats", EventKind::Family, &[], &[]);
+    let event = create_event_on_sale(&show, facts.clone()).await;
+    wait_for_index(&show, async || result_titles(&search_page(&show, "q=for+kids").await) == ["Paper Boats"])
+        .await;
+    let page = async |query: &str| show.get(&format!("/search?{query}"), &[("accept", "text/html")]).await;
+
+    let chosen = ["value=\"age-5\" selected", "value=\"21:00-05:59\" selected", "name=\"q\" value=\"boats\""];
+    let late = page("q=boats+for+a+5+year+old+after+9pm").await;
+    assert_shows(&late, 200, &chosen);
+    assert_shows(&late, 200, &["chip\">for age 5<", "chip\">9:00 PM or later<"]);
+    assert_shows(&page("q=harbour&audience=children").await, 200, &["for this audience", "Paper Boats"]);
+    assert_shows(&page("q=paper+lights").await, 200, &["These results match some of them."]);
+    assert_shows(&page("q=boats+near+me").await, 200, &["Where are you?", "name=\"q\" value=\"boats\""]);
+    assert_eq!(search_page(&show, "q=boats+near+me").await["conditions"]["needs_location"], true);
+    assert_eq!(search_page(&show, "q=boats+near+me&zip=94612").await["conditions"]["needs_location"], false);
+
+    let facts = EventDetails { age_rating: "PG-13".to_owned(), ..facts };
+    apply_catalog_action(&show.house, Action::UpdateEvent { event, version: None, facts }).await;
+    wait_for_index(&show, async || search_page(&show, "audience=children").await["total"] == 0).await;
     show.close().await;
 }
 

@@ -103,6 +103,13 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "accessibility" => {
             comma_list_of(["wheelchair"].into_iter().chain(Aid::ALL.iter().map(|aid| aid.word())))
         }
+        "audience" if is_search => matching_pattern(
+            "(children|adults|adults-only|rated-pg|(age|rated)-(1?[0-9]|2[0-5]))",
+            "children",
+        ),
+        "time_of_day" if is_search => {
+            matching_pattern("([0-9]{2}:[0-9]{2})?-([0-9]{2}:[0-9]{2})?", "18:00-20:30")
+        }
         "sort" => one_of(["relevance", "date", "distance", "price", "rating"]),
         "size" => one_of(["a4", "home", "receipt"]),
         "message" => matching_pattern("msg_[0-9a-f]{32}", "msg_8f0000000000000000000000000000a1"),
