@@ -27,7 +27,7 @@ struct TillPage {
     has_devices: bool,
     assets: &'static str,
     modules: Vec<&'static str>,
-    sheets: [&'static str; 5],
+    sheets: [&'static str; 4],
 }
 
 /// Serves the point-of-sale page. `?lang=` overrides the language, because the form that sets the language
@@ -53,7 +53,6 @@ pub(crate) async fn show_till(
         sheets: [
             style_sheets::shared_style_sheet(),
             style_sheets::style_sheet("seat-map/map-tools.css"),
-            style_sheets::style_sheet("seat-map/seat-map.css"),
             style_sheets::style_sheet("office/office.css"),
             style_sheets::style_sheet("till/till.css"),
         ],
