@@ -351,6 +351,18 @@ impl ClusterPlanner<'_> {
         Ok(plan)
     }
 
+    /// Returns the replicated groups that would have no quorum if `node` stopped.
+    #[must_use]
+    pub fn groups_that_need(&self, node: NodeId) -> Vec<GroupId> {
+        let needy = self.view.groups().values().filter(|group| {
+            let others = group.replicas.iter().filter(|other| **other != node && self.alive.contains(other));
+            group.kind != GroupKind::Solo
+                && group.replicas.contains(&node)
+                && others.count() <= group.replicas.len() / 2
+        });
+        needy.map(|group| group.id).collect()
+    }
+
     /// Plans reactivating a drained node.
     ///
     /// # Errors

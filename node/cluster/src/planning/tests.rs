@@ -138,6 +138,19 @@ fn drain_moves_leadership_to_the_next_live_replica() {
 }
 
 #[test]
+fn a_group_needs_a_node_if_its_other_live_replicas_are_no_majority() {
+    let view = build_view(&NODE_REGIONS, &[&[1, 2, 3], &[2, 3, 4], &[1, 3, 4]]);
+    let needing_n2 = |alive: &[u64]| {
+        let alive = alive.iter().copied().map(NodeId).collect();
+        let homes = BTreeMap::new();
+        ClusterPlanner { view: &view, homes: &homes, alive: &alive, replicas_wanted: 3 }
+            .groups_that_need(NodeId(2))
+    };
+    assert_eq!(needing_n2(&[1, 2, 3, 4]), []);
+    assert_eq!(needing_n2(&[2, 3, 4]), [GroupId(1)]);
+}
+
+#[test]
 fn unsafe_drain_and_removal_are_rejected() {
     let two = build_view(&["us", "eu:draining", "ap:removed"], &[&[1, 2], &[2]]);
     let check = |node, expected: &str, force| {

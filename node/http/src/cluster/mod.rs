@@ -50,7 +50,7 @@ use marquee_services::cluster::{check_removal, read_status};
 use marquee_state::accounts::Role;
 use marquee_state::directory::{Command, DirectoryView, ExtendedCommand, NodeStatus};
 use serde::Deserialize;
-use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody};
+use status_types::{ChangePlanBody, ClusterStatusBody, JoinTokenBody, PlanStepBody};
 use utoipa::ToSchema;
 
 use super::accounts::second_factor;
@@ -286,7 +286,7 @@ async fn issue_join_token(
 /// Drain a node
 ///
 /// The node gets no new work and hands leadership of its groups to other replicas. It keeps its replicas, so
-/// it can be stopped temporarily.
+/// it can be stopped temporarily, unless the response has the warning `needed-for-quorum`.
 #[utoipa::path(
     post, operation_id = "drain", path = routes::NODE_DRAIN.path, tag = "cluster",
     params(("id" = String, Path, description = "The node's number or name"), PlanOnlyQuery),
@@ -303,7 +303,17 @@ async fn drain_node(
     let node = office.resolve_node(&name)?;
     let plan = office.make_plan(|situation| situation.drain(node))?;
     let command = Command::SetStatus { node, status: NodeStatus::Draining };
-    office.submit_change(&plan, query.plan, &key, command, "operator drained a node").await
+    let needy = office.with_cluster_state(|situation| Ok(situation.groups_that_need(node)))?;
+    let mut change =
+        office.submit_change(&plan, query.plan, &key, command, "operator drained a node").await?;
+    if !needy.is_empty() {
+        let groups = needy.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+        let words = format!(
+            "Stopping {node} now would stop the sales of {groups}: too few other replicas are running."
+        );
+        change.warnings.push(PlanStepBody::with_text("needed-for-quorum", words));
+    }
+    Ok(change)
 }
 
 /// Return a drained node to service

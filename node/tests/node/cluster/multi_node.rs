@@ -165,7 +165,7 @@ async fn locally_handled_requests_succeed_while_leadership_moves() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_joins_drains_and_rejoins() {
-    let town = TestCluster::open(3, 3).await;
+    let mut town = TestCluster::open(3, 3).await;
     for group in 1..=3 {
         town.wait_for_leader(group, group).await;
         let is_whole = |app: &App| {
@@ -208,6 +208,13 @@ async fn node_joins_drains_and_rejoins() {
     let cluster = town.send(2, "GET", "/v1/cluster", &Value::Null).await.json();
     assert_eq!(cluster["nodes"].as_array().unwrap().len(), 3, "{cluster}");
     assert_eq!(cluster["answered_by"], value!("n2"));
+
+    assert_eq!(drained.json()["warnings"], value!([]));
+    town.stop(3).await;
+    let has_noticed = |app: &App| app.net.as_ref().is_some_and(|net| !net.is_alive(NodeId(3)));
+    town.wait_until("the third node is down", 1, has_noticed).await;
+    let plan = town.send(1, "POST", "/v1/cluster/nodes/n2/drain?plan=true", &Value::Null).await.json();
+    assert_eq!(plan["warnings"][0]["kind"], "needed-for-quorum", "{plan}");
     town.stop_all().await;
 }
 
