@@ -63,7 +63,7 @@ pub(super) async fn submit_change(
     if json {
         output::json(&told);
     } else {
-        output::text(&format_change(&told));
+        output::text(&client.options.complete(&format_change(&told)));
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -72,7 +72,7 @@ pub(super) async fn submit_change(
 pub(super) fn format_change(told: &ChangePlanBody) -> String {
     let mut text = format_steps(told);
     text.push_str(match (told.decided, told.steps.is_empty()) {
-        (true, false) => "Follow the progress with: marquee cluster watch\n",
+        (true, false) => "Follow the progress with `marquee cluster watch`.\n",
         (false, false) => "Nothing was changed. Run without --plan to apply.\n",
         (_, true) => "",
     });
@@ -124,7 +124,7 @@ mod tests {
         assert_eq!(
             format_change(&told),
             "Accepted. The cluster will make these changes:\n  Leadership of g2 moves from n2 to n3.\n\
-             ! g4 stays on n2.\nFollow the progress with: marquee cluster watch\n"
+             ! g4 stays on n2.\nFollow the progress with `marquee cluster watch`.\n"
         );
         told.steps.clear();
         assert_eq!(format_change(&told), "! g4 stays on n2.\n");

@@ -3,7 +3,7 @@
 use super::ConnectionArgs;
 
 /// The commands that run on the same machine and with the same credentials as the command that prints them.
-const COMPLETED_COMMANDS: [&str; 14] = [
+const COMPLETED_COMMANDS: [&str; 15] = [
     "marquee payments list",
     "marquee payments reconcile",
     "marquee cluster assign",
@@ -18,6 +18,7 @@ const COMPLETED_COMMANDS: [&str; 14] = [
     "marquee cluster token",
     "marquee cluster unassign",
     "marquee cluster venues",
+    "marquee cluster watch",
 ];
 
 /// The connection options of the running command, quoted for a shell. They never include a password or token.

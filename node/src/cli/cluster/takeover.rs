@@ -60,7 +60,7 @@ pub(super) async fn promote(
     }
     let change: ChangePlanBody = client.request_json("POST", &path, Some(&form)).await?;
     let mut result = json!(change);
-    print_text(json, &format_change(&change));
+    print_text(json, &client.options.complete(&format_change(&change)));
     let started = change.steps.iter().filter(|step| step.kind == "venue-taken-over").count();
     if started > 0 {
         print_text(json, DOOR_NOTICE);
