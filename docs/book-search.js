@@ -79,7 +79,7 @@ const SYNONYMS = {
   question: "custom field, survey, questionnaire",
   refund: "money back, reimburse",
   reseller: "agency, agent, partner, outlet",
-  reschedule: "postpone",
+  reschedule: "postpone, start time",
   "sales report": "statistics, stats, analytics, best selling, turnover, income",
   scan: "checkin, validate",
   "season ticket": "subscription, bundle",
