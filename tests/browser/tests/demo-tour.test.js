@@ -130,11 +130,19 @@ test("take the cinema offline", async () => {
   const status = () => spawnSync(command, { shell: true, cwd: "/", encoding: "utf8" });
   await eventually("a healthy cluster", async () => status().status === 0);
 
+  await card.getByRole("button", { name: "Watch the cluster as the operator" }).click();
+  await page.waitForURL("**/operator/cluster");
+  await page.goto("/demo");
   await press("Disconnect");
   await card.getByText("The box office is offline").waitFor();
   assert.match(status().stdout, /box-office-offline/);
-  await card.getByRole("button", { name: "Open the till" }).click();
+  await card.getByRole("link", { name: "Open the till" }).click();
+  await page.getByLabel("Name").fill("Bo Office");
+  await page.getByLabel("Password").fill("marquee-demo");
+  await press("Sign in");
+  await page.getByText("No internet. Keep selling").waitFor();
   const { booking } = await sellAtTill();
+  assert.equal((await page.request.get("/operator/cluster", { maxRedirects: 0 })).status(), 200, "the operator stays signed in");
   await page.getByTestId("demo-link").click();
   await card.getByTestId("shop").click();
   await page.getByRole("heading", { name: "Box office only" }).waitFor();
@@ -142,12 +150,14 @@ test("take the cinema offline", async () => {
   const readBooking = () => organizer("GET", `/v1/bookings/${booking.id}`).catch(() => null);
   assert.equal(await readBooking(), null, "the sale has not left the box office");
 
-  await page.goto("/demo");
-  await press("Reconnect");
-  await card.getByText("The box office is connected").waitFor();
+  const demo = await page.context().newPage();
+  await demo.goto("/demo");
+  await demo.getByRole("button", { name: "Reconnect" }).click();
+  await demo.getByText("The box office is connected").waitFor();
+  await demo.close();
   assert.equal((await eventually("the till's sale", readBooking)).status, "booked");
   await eventually("a healthy cluster", async () => status().status === 0);
-  await card.getByTestId("shop").click();
+  await page.getByRole("heading", { name: "Box office only" }).waitFor({ state: "detached" });
   await holdBestSeats();
   await pay();
 });

@@ -119,4 +119,10 @@ impl App {
         let context = self.replica.context();
         context.assignments().offline_node(&context.views.current(), office).map(|node| node.to_string())
     }
+
+    pub(super) fn is_disconnected_box_office(&self) -> bool {
+        let view = self.replica.context().views.current();
+        self.is_box_office()
+            && !view.members().any(|node| !view.is_box_office(node.id) && self.is_peer_alive(node.id))
+    }
 }

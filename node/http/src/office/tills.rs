@@ -67,6 +67,8 @@ struct TillBody {
     /// Id of the box office node that sells for this till without the internet. Null while no node does.
     #[schema(example = "n4")]
     offline_node: Option<String>,
+    /// Whether the responding node is a box office that reaches no regional node.
+    is_disconnected: bool,
     /// Base URL of the till's box office node; null if it has none.
     staff_url: Option<String>,
 }
@@ -406,6 +408,7 @@ async fn read_till(at: TillContext) -> Result<axum::Json<TillBody>, Problem> {
         unprinted: unprinted_receipts(&app, id)?,
         troubles: app.devices.faults(id),
         offline_node: app.offline_node(id.office()),
+        is_disconnected: app.is_disconnected_box_office(),
         staff_url: app.staff_url(id.office()),
     }))
 }

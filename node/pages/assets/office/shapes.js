@@ -39,6 +39,7 @@
  * @property {number[]} unprinted
  * @property {string[]} troubles
  * @property {?string} [offline_node]
+ * @property {boolean} [is_disconnected]
  * @property {?string} [staff_url]
  */
 

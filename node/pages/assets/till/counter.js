@@ -184,6 +184,7 @@ export class Counter {
     const { office, state, sellsOffline } = this.till;
     const { boxOffice, hasDevices } = document.body.dataset;
     if (!state.staff_url) return [];
+    if (sellsOffline && state.is_disconnected) return [notice("", office.branch ? t("till-disconnected-branch") : t("till-disconnected"))];
     if (sellsOffline) return state.session || office.branch ? [] : [notice("", t("till-keep-on"))];
     if (!boxOffice) return [notice("warn", t("till-through-shop"), make("a", { href: `${state.staff_url}/till?office=${office.id}` }, t("till-to-box-office")))];
     return [notice("warn", hasDevices === undefined ? t("till-not-open") : `${t("till-not-open")} ${t("till-devices-wait")}`)];

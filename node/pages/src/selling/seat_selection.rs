@@ -181,7 +181,9 @@ pub(crate) async fn show_seat_map(
         tickets.restore(&query);
     }
     let party = PartyForm::from_link(&query);
-    let is_counted = page.closed.is_none() && returns.is_none() && party.is_none();
+    // The page of an offline venue polls itself.
+    let is_counted =
+        page.closed.is_none() && !page.is_box_office_only && returns.is_none() && party.is_none();
     page.offer_waitlist(party);
     let returns = page.returns.map(|_no| returns.is_some());
     let mut response = page_context.render(&PerformancePage { returns, ..page })?;

@@ -87,8 +87,14 @@ pub(super) fn config_files(data: &Path) -> [PathBuf; FULL_NODES] {
 /// Serves `/demo` from this process, which is the demo's node with this configuration file.
 pub(in crate::cli) fn enable_tour(config: &Path, mail: String) -> Result<(), CliError> {
     let restart = restart_command(config, &mail);
-    let status = status_command(&format!("http://{}", load_settings(config)?.http.listen));
-    let outage_file = box_office::outage_file(&config.with_file_name(".."));
+    let data = config.with_file_name("..");
+    // The page also offers to kill this node, so the command calls another one.
+    let own_name = config.parent().and_then(Path::file_name);
+    let other =
+        config_files(&data).into_iter().rfind(|file| file.parent().and_then(Path::file_name) != own_name);
+    let status =
+        status_command(&format!("http://{}", load_settings(other.as_deref().unwrap_or(config))?.http.listen));
+    let outage_file = box_office::outage_file(&data);
     marquee_pages::demo::enable_cluster_tour(mail, restart, status, outage_file);
     Ok(())
 }
