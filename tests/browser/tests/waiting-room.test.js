@@ -92,3 +92,26 @@ test("a waiting visitor learns of a sell-out without reloading", async () => {
   assert.equal(await page.getByTestId("room-joined").isVisible(), false);
   await context.close();
 });
+
+test("the prices and the sold-out categories follow the sale", async () => {
+  const { venue, event } = await putOnSale(organizer);
+  const keys = ["stalls", "balcony"];
+  const hall = await organizer("POST", `/v1/venues/${venue}/halls`, {
+    name: "Studio",
+    seat_map: {
+      price_categories: [{ key: "stalls", name: "Stalls", color: "#8e5bd0" }, { key: "balcony", name: "Balcony", color: "#2f6fed" }],
+      sections: keys.map((key, index) => ({ key, name: key, price_category: key, blocks: [{ rows: "A", seats: 2, at: [0, 5 + 3 * index] }] })),
+    },
+  });
+  const prices = [{ category: "stalls", amount: 9000 }, { category: "balcony", amount: 1000 }];
+  const { id } = await organizer("POST", "/v1/performances", { event_id: event, hall_id: hall.id, starts_at: "2099-05-02T19:30", currency: "USD", prices });
+  const { seats } = await organizer("GET", `/v1/performances/${id}/seats`);
+  const { page, context, wrong } = await joinPausedRoom(id);
+  assert.equal(await page.getByTestId("room-prices").innerText(), "$10.00 – $90.00");
+  await organizer("POST", `/v1/performances/${id}/kills`, { seats: seats.slice(2).map((seat) => seat.id), reason: "Camera" });
+  await page.getByTestId("room-categories").getByText("Balcony").waitFor();
+  assert.equal(await page.getByTestId("room-prices").innerText(), "$90.00");
+  assert.deepEqual(await violations(page), []);
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
