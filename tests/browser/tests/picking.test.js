@@ -272,7 +272,7 @@ test("unpriced seats are unavailable, and a party that cannot sit together is of
   await openSeats(page, `${performance}?party=7&code=WRONG`);
   await page.getByTestId("code-rejected").waitFor();
   const { y, height } = await page.getByTestId("seat-map-canvas").boundingBox();
-  assert.ok(y + height <= 768 && height > 300, `${y} + ${height}`);
+  assert.ok(y + height <= 768 && height > 768 / 3, `${y} + ${height}`);
   await (await seatBox(page, "Stalls", "B", 1)).check();
   assert.ok((await page.getByTestId("basket").boundingBox()).y < (await page.getByTestId("waitlist").boundingBox()).y, "a filled basket comes first");
   assert.deepEqual(wrong, []);

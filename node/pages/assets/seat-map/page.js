@@ -104,19 +104,6 @@ async function withTexts(module) {
   return (await Promise.all([module, learn("choosing-")]))[0];
 }
 
-/**
- * Names seats by row, or one by one if the module for that fails to load.
- * @param {Hall} hall
- * @param {number[]} seats
- * @returns {Promise<string>}
- */
-function nameSeats(hall, seats) {
-  return withTexts(import("./neighbours.js")).then(
-    ({ Neighbours }) => new Neighbours(hall).places(seats),
-    () => list(seats.map((seat) => hall.place(seat))),
-  );
-}
-
 /** What finds seats comes when somebody asks for it first: `find(act, otherwise)` acts with it, or otherwise if it does not come. */
 function finding(make) {
   let coming;
@@ -253,9 +240,7 @@ function watch(hall, choice, basket, find) {
     // What we are holding ourselves just now changes too.
     if (basket.isBusy) return;
     const lost = choice.dropTaken(seats);
-    if (lost.length > 0) {
-      nameSeats(hall, lost).then((places) => notice("warn", t("just-taken", { count: lost.length, places }), nearest(find, lost)));
-    }
+    if (lost.length > 0) reportLost(hall, lost, find);
     for (const area of choice.dropFull(areas)) notice("warn", t("area-shrank", { area: area.name, count: area.free }));
   });
   const status = new LiveStatus(part("live"), part("line"), `${api}/seats/stream`, hall, say);
@@ -303,9 +288,18 @@ class LiveStatus {
   }
 }
 
-function nearest(find, lost) {
-  const words = t("find-nearest", { count: lost.length });
-  return make("button", { type: "button", class: "button quiet compact", "data-testid": "find-nearest", onclick: () => find((finder) => finder.nearest(lost)) }, words);
+/**
+ * Says which chosen seats somebody else took, or only that some were taken if the module for that fails to load.
+ * @param {Hall} hall
+ * @param {number[]} seats
+ * @param {Function} find
+ * @param {number} [remaining] after a failed hold, the number of tickets that are still chosen
+ */
+function reportLost(hall, seats, find, remaining) {
+  withTexts(import("./lost-seats.js")).then(
+    ({ describeLost }) => notice("warn", ...describeLost(hall, seats, () => find((finder) => finder.nearest(seats)), remaining)),
+    () => notice("warn", t("problem-seats-taken")),
+  );
 }
 
 /** Holds what is chosen and goes on to pay; or says why not. */
@@ -331,12 +325,8 @@ async function hold(hall, choice, basket, find) {
     const seats = error.code === "seats-taken" ? taken(error, hall, chosen) : [];
     for (const seat of seats) if (choice.seats.has(seat)) choice.toggle(seat);
     const gone = [...new Set([...lost, ...seats])];
-    if (gone.length > 0) {
-      const rest = choice.quantity() > 0 ? t("continue-with-rest") : t("choose-others");
-      notice("warn", `${t("taken-before-hold", { count: gone.length, places: await nameSeats(hall, gone) })} ${rest}`, nearest(find, gone));
-    } else {
-      notice("bad", `${error.title}. ${error.message}`);
-    }
+    if (gone.length > 0) reportLost(hall, gone, find, choice.quantity());
+    else notice("bad", `${error.title}. ${error.message}`);
   }
 }
 
