@@ -234,7 +234,7 @@ test("on a phone, prices come first, the best seats are shown, and one button co
   await page.getByRole("button", { name: "Find the best seats" }).click();
   await page.getByTestId("proposal").waitFor();
   assert.ok(await isOnScreen("seat-map-canvas"));
-  assert.match(await page.getByTestId("chosen-seats").innerText(), /^row A, seats \d+ and \d+$/);
+  await page.getByTestId("chosen-seats").filter({ hasText: /^row A, seats \d+ and \d+$/ }).waitFor();
   assert.deepEqual(await page.locator(".button:not(.quiet):visible").allInnerTexts(), ["Continue"]);
   await page.getByTestId("menu").click();
   await page.getByTestId("sign-in-link").click();

@@ -133,8 +133,8 @@ best-for-you = Die besten für Sie: { $places }, zusammen { $total }.
 not-side-by-side = Nicht nebeneinander, aber nah beieinander: { $places }, zusammen { $total }.
 show-others = Andere zeigen
 none-together = { $seats ->
-    [one] Es gibt keinen Platz mehr.
-   *[other] { $seats } Plätze nebeneinander gibt es nicht mehr.
+    [one] Wir haben keinen passenden Platz gefunden.
+   *[other] Wir haben keine { $seats } passenden Plätze nebeneinander gefunden.
 }
 places-selected = { $places } ausgewählt.
 nothing-like-it = Etwas Ähnliches ist nicht mehr frei.

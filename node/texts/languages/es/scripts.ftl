@@ -133,8 +133,8 @@ best-for-you = Las mejores para usted: { $places }, { $total } en total.
 not-side-by-side = No juntas, pero cerca: { $places }, { $total } en total.
 show-others = Mostrar otras
 none-together = { $seats ->
-    [one] Ya no hay ninguna butaca.
-   *[other] Ya no hay { $seats } butacas juntas.
+    [one] No hemos encontrado ninguna butaca.
+   *[other] No hemos encontrado { $seats } butacas juntas.
 }
 places-selected = { $places } seleccionadas.
 nothing-like-it = No queda nada parecido.
