@@ -18,10 +18,11 @@ use crate::document::Kind;
 use crate::expand::document_frequency;
 use crate::general_words::{could_be_name, is_function_word};
 use crate::index::Snapshot;
+use crate::misspelled_conditions;
 use crate::named_kinds::{kind_mask, named_kind_mask};
 use crate::names::{
-    NamesInQuery, drop_spans_in_names, drop_times_and_audiences_in_names, folded_words, genre_filter,
-    is_genre, is_in_a_name, is_name,
+    NamesInQuery, WholeName, drop_spans_in_names, drop_times_and_audiences_in_names, folded_words,
+    genre_filter, is_genre, is_in_a_name, is_name,
 };
 use crate::namesakes::Namesake;
 use crate::places::{self, CityName, Country, PlaceResolver, ResolvedPlace};
@@ -121,6 +122,7 @@ pub(crate) fn interpret_query(
         chunks.clear();
     }
     if extraction != Extraction::Nothing {
+        misspelled_conditions::correct(&mut chunks, &is_indexed);
         chunks =
             compounds::regroup(&chunks, &is_indexed, &|words| is_in_a_name(snapshot, words).unwrap_or(false));
     }
@@ -148,7 +150,7 @@ pub(crate) fn interpret_query(
         | Extraction::OutsideName { .. }
         | Extraction::WithBareCity => asking.extract_constraints(now, &chunks, extraction)?,
     };
-    let namesake = asking.find_namesake(&chunks, &readings)?;
+    let namesake = asking.find_namesake(&readings)?;
     let condition_words = condition_words(&chunks, &readings);
     let mut taken = vec![None; chunks.len()];
     let mut has_understood = false;
@@ -326,11 +328,7 @@ impl QueryInterpreter<'_> {
     }
 
     /// Returns the name that the whole query is, or else an ambiguous one within it. A bare city has its own rule.
-    fn find_namesake(
-        &self,
-        chunks: &[QueryChunk],
-        readings: &[ConstraintSpan],
-    ) -> Result<Option<Namesake>, TantivyError> {
+    fn find_namesake(&self, readings: &[ConstraintSpan]) -> Result<Option<Namesake>, TantivyError> {
         let conditions =
             readings.iter().filter(|reading| !matches!(reading.meaning, QueryConstraint::Kind(_)));
         if conditions.count() == usize::from(self.bare_city.is_some()) {
@@ -340,9 +338,9 @@ impl QueryInterpreter<'_> {
         if is_name(self.snapshot, &name)? {
             return Ok(Some(Namesake { name, extraction: Extraction::Nothing }));
         }
-        Ok(self.names.ambiguous.clone().map(|range| Namesake {
-            extraction: Extraction::OutsideName { start: range.start, end: range.end },
-            name: folded_words(&chunks[range]).join(" "),
+        Ok(self.names.ambiguous.as_ref().map(|WholeName { chunks, name }| Namesake {
+            extraction: Extraction::OutsideName { start: chunks.start, end: chunks.end },
+            name: name.clone(),
         }))
     }
 

@@ -63,6 +63,7 @@ mod cursor;
 mod expand;
 mod facets;
 mod interpret;
+mod misspelled_conditions;
 mod named_kinds;
 mod names;
 mod namesakes;

@@ -103,8 +103,15 @@ pub(crate) fn folded_words(chunks: &[QueryChunk]) -> Vec<String> {
 pub(crate) struct NamesInQuery {
     /// Results must have these names. Otherwise "Family Plot" would find any thriller about a family.
     pub(crate) filters: Vec<Box<dyn TantivyQuery>>,
-    /// The chunks of a whole name that also makes sense as a condition: "Kid Rock", "Late Night Jazz", "The Family Man".
-    pub(crate) ambiguous: Option<Range<usize>>,
+    /// A whole name that also makes sense as a condition: "Kid Rock", "Late Night Jazz", "The Family Man".
+    pub(crate) ambiguous: Option<WholeName>,
+}
+
+/// A title or name that a query contains, possibly without its article.
+pub(crate) struct WholeName {
+    pub(crate) chunks: Range<usize>,
+    /// The folded words as they are indexed, joined by spaces.
+    pub(crate) name: String,
 }
 
 /// Removes the times and audiences that form a part of a name with the nearest search word: "Children of Men".
@@ -138,9 +145,8 @@ pub(crate) fn drop_times_and_audiences_in_names(
                 let words = folded_words(&chunks[range]);
                 // "Family Christmas" is too little of "A Dysfunctional Family Christmas" to give up the audience.
                 let is_enough = !is_for_children
-                    || whole_name.as_ref().is_some_and(|name| name.contains(&neighbor))
-                    || neighbor >= end && words.len() >= TITLE_PHRASE_WORDS_MIN
-                    || is_name(snapshot, &format!("the {}", words.join(" ")))?;
+                    || whole_name.as_ref().is_some_and(|name| name.chunks.contains(&neighbor))
+                    || neighbor >= end && words.len() >= TITLE_PHRASE_WORDS_MIN;
                 if is_enough
                     && !is_genre(snapshot, &chunks[neighbor].words.join(" "))?
                     && is_in_any_name(snapshot, &words)?
@@ -164,13 +170,13 @@ fn is_title_word_alone(snapshot: &Snapshot, chunks: &[QueryChunk]) -> Result<boo
     Ok(is_ambiguous && is_in_a_name(snapshot, &chunk.words)?)
 }
 
-/// Returns the chunks of a whole name that contains `span` and a word outside all spans.
+/// Finds a whole name that contains `span` and a word outside all spans.
 fn whole_name_around(
     snapshot: &Snapshot,
     chunks: &[QueryChunk],
     span: &ConstraintSpan,
     all: &[ConstraintSpan],
-) -> Result<Option<Range<usize>>, TantivyError> {
+) -> Result<Option<WholeName>, TantivyError> {
     for from in 0..=span.chunks.start {
         // "Movies for little children" does not ask for "Little Children".
         let is_for_people = from > 0
@@ -180,8 +186,11 @@ fn whole_name_around(
                 let is_leading = is_for_people && is_leading_word(&chunks[at].unquoted_text());
                 !is_leading && !all.iter().any(|other| other.chunks.contains(&at))
             });
-            if has_own_word && is_name(snapshot, &folded_words(&chunks[from..to]).join(" "))? {
-                return Ok(Some(from..to));
+            for article in ["", "the ", "a "] {
+                let name = format!("{article}{}", folded_words(&chunks[from..to]).join(" "));
+                if has_own_word && is_name(snapshot, &name)? {
+                    return Ok(Some(WholeName { chunks: from..to, name }));
+                }
             }
         }
     }

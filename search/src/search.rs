@@ -83,7 +83,9 @@ impl Index {
         };
         let (mut asked, mut found) = interpret_and_match(&snapshot, query, scope, now, is_available)?;
         add_namesakes(&snapshot, query, scope, now, is_available, &mut asked, &mut found)?;
-        if found.groups.is_empty()
+        // "John Goodman matinee" asks for the film "Matinee", not for an afternoon with any John.
+        let is_weak = found.effort == MatchStrictness::Partial && !asked.condition_words.is_empty();
+        if (found.groups.is_empty() || is_weak)
             && let Some(literal) = match_literally(&snapshot, query, scope, now, is_available, &asked)?
         {
             (asked, found) = literal;

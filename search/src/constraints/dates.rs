@@ -14,6 +14,8 @@ use crate::time_of_day::TimeOfDay;
 const EVENING_START: Time = time(17, 0, 0, 0);
 /// The start of the catalog's program day.
 const NIGHT_END: Time = time(6, 0, 0, 0);
+/// From this time, "tonight" means the coming evening, because hardly anything starts later in a night.
+const LAST_LATE_SHOW: Time = time(3, 0, 0, 0);
 
 /// Words that mark the following date as the last day. Some can also precede a maximum price.
 const UNTIL_WORDS: &[&str] = &["until", "till", "up to", "bis", "bis zum", "hasta", "hasta el"];
@@ -404,9 +406,9 @@ impl<'a> DateParser<'a> {
         years.filter_map(|year| Date::new(year, month, day).ok()).find(|date| *date >= self.today)
     }
 
-    /// Returns the date that "tonight" refers to. Before 6 AM, that is yesterday.
+    /// Returns the date that "tonight" refers to. Shortly after midnight, that is yesterday.
     fn tonight_date(&self) -> Option<Date> {
-        if self.now.time() < NIGHT_END { self.today.yesterday().ok() } else { Some(self.today) }
+        if self.now.time() < LAST_LATE_SHOW { self.today.yesterday().ok() } else { Some(self.today) }
     }
 
     /// Returns the range from Friday evening to the start of Monday.
