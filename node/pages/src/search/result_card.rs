@@ -23,7 +23,7 @@ const FEW_TICKETS: u32 = 20;
 pub(super) struct CardOptions {
     /// Whether distances are measured from the visitor or a searched location, and not from the node.
     pub(super) has_origin: bool,
-    /// Whether the price is that of the matching performance, instead of the event's lowest.
+    /// Whether the card is about the matching performance, instead of the event's whole run.
     pub(super) is_for_performance: bool,
     pub(super) now_ms: u64,
 }
@@ -73,12 +73,21 @@ impl ResultCard {
             }
             _other => None,
         };
-        let zone = item.venue.as_ref().map(|venue| venue.time_zone());
-        let when = item.performance.as_ref().zip(zone);
-        let when = when.map(|(shown, zone)| format_start(texts, shown.starts_at_ms, &zone, now_ms));
-        let performance =
-            item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));
         let spread = &app.replica.context().spread;
+        let matching =
+            item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));
+        let performance = matching.map(|first| {
+            // A sold-out opening night must not make a whole run look sold out.
+            let is_gone = |shown: &Performance| spread.public_availability(shown, now_ms).has_none_left();
+            if options.is_for_performance || !is_gone(first) {
+                return &**first;
+            }
+            run_of(catalog, first, now_ms).find(|shown| !is_gone(shown)).unwrap_or(first)
+        });
+        let zone = item.venue.as_ref().map(|venue| venue.time_zone());
+        let when = performance
+            .zip(zone)
+            .map(|(shown, zone)| format_start(texts, shown.schedule.starts_at_ms, &zone, now_ms));
         let availability =
             performance.map(|shown| spread.public_availability(shown, now_ms)).unwrap_or_default();
         let note = match (performance, event) {
@@ -142,14 +151,23 @@ fn sale_note(
 
 /// Returns the lowest "from" price among a performance and the next ones of its event at its venue.
 fn lowest_price_of_run(app: &App, catalog: &CatalogIndex, first: &Performance, now_ms: u64) -> Option<i64> {
-    catalog
-        .listed_showtimes_at(first.event, first.venue, now_ms)
-        .take(PERFORMANCES_MAX)
-        .filter(|shown| {
-            shown.status == PerformanceStatus::Scheduled && shown.sale.currency == first.sale.currency
-        })
+    run_of(catalog, first, now_ms)
+        .filter(|shown| shown.sale.currency == first.sale.currency)
         .filter_map(|shown| app.replica.context().spread.public_availability(shown, now_ms).starting_price())
         .min()
+}
+
+/// Returns the next scheduled performances of the same event at the same venue.
+fn run_of<'c>(
+    catalog: &'c CatalogIndex,
+    one: &Performance,
+    now_ms: u64,
+) -> impl Iterator<Item = &'c Performance> + use<'c> {
+    catalog
+        .listed_showtimes_at(one.event, one.venue, now_ms)
+        .take(PERFORMANCES_MAX)
+        .filter(|shown| shown.status == PerformanceStatus::Scheduled)
+        .map(|shown| &**shown)
 }
 
 /// Splits a text into highlighted and plain spans.

@@ -181,13 +181,16 @@ async fn sold_out_events_are_found_unless_filtered_by_availability() {
         }
     };
     with_timeout("the availability is published", is_published).await;
-    for performance in [show.performance, show.other_performance] {
+    for (performance, is_last) in [(show.performance, false), (show.other_performance, true)] {
         let free = marquee_node::cluster::public_cache::SeatAvailability {
             free: 0,
             capacity: 110,
             is_scheduled: true,
         };
         spread.publish_availability(group, performance, 9, 9, free);
+        let page = show.get("/search?q=harbour", &[("accept", "text/html")]).await;
+        let is_sold_out = String::from_utf8_lossy(&page.body).contains("Sold out");
+        assert_eq!(is_sold_out, is_last, "a card is sold out only with its whole run");
     }
     assert_eq!(result_titles(&search_page(&show, "q=harbour&available=1").await), [""; 0]);
     let all = search_page(&show, "q=harbour&limit=1").await;
