@@ -89,6 +89,27 @@ export function bindLegend(legend, filter) {
   show();
 }
 
+/**
+ * Replaces a category's price in the legend with "sold out" while it has nothing left.
+ * @param {Element} legend
+ * @param {import("./hall.js").Hall} hall
+ */
+export function markSoldOut(legend, hall) {
+  const prices = hall.categories.map(({ key }) => legend.querySelector(`[data-category="${CSS.escape(key)}"] .price`));
+  const texts = prices.map((price) => price?.textContent);
+  const show = () => {
+    const hasTickets = [];
+    for (const area of hall.areas) hasTickets[area.category] ||= area.free > 0;
+    for (let seat = 0; seat < hall.length; seat++) hasTickets[hall.category[seat]] ||= hall.isFree(seat);
+    prices.forEach((price, index) => {
+      const text = hasTickets[index] ? texts[index] : t("section-sold-out");
+      if (price && price.textContent !== text) price.textContent = text;
+    });
+  };
+  hall.onChange(show);
+  show();
+}
+
 /** The form under the legend: between which prices, and with what view. */
 export function bindFilter(form, filter, say) {
   const { least, most, clear } = form.elements;

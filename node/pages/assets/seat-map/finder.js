@@ -35,10 +35,12 @@ export class Finder {
     let seats = propose(hall, neighbours, wish);
     const areTogether = seats.length > 0;
     if (!areTogether) seats = proposeApart(hall, neighbours, wish);
+    this.failure?.remove();
     const waitlist = areTogether ? [] : this.#waitlist(quantity, wish.accessible, category);
     if (seats.length === 0) {
       const more = this.refused.length > 0 ? t("none-like-these") : t("ask-for-fewer");
-      return this.on.tell("warn", `${t("none-together", { seats: quantity })} ${more}`, ...waitlist);
+      this.failure = this.on.tell("warn", `${t("none-together", { seats: quantity })} ${more}`, ...waitlist);
+      return;
     }
     this.choice.replace(seats, seats.map(() => concession));
     this.#offer(seats, areTogether, waitlist);

@@ -43,10 +43,11 @@ export class MapWords {
       const { x, y, width } = this.areas[index];
       const room = width * view.scale - 12;
       const size = Math.round(Math.min(18, Math.max(12, 130 * view.scale)));
-      this.#word(area.name, x, y, { weight: 650, size, colour: colours.ink, room, up: size * 0.65 });
+      const name = { weight: 650, size, colour: colours.ink, room, up: size * 0.65 };
+      this.#word(area.name, x, y, name);
       const none = hall.closed.has(area.category) ? t("seat-not-sold-online") : t("section-sold-out");
       const left = area.free > 0 ? t("places-left-in-area", { count: area.free }) : none;
-      this.#word(left, x, y, { weight: 500, size: size * 0.85, colour: colours.soft, room, up: -size * 0.65 });
+      this.#word(left, x, y, { weight: 500, size: size * 0.85, colour: colours.soft, room, up: this.#width(area.name, name) > room ? 0 : -size * 0.65 });
     }
     this.#sectionNames();
     const size = Math.round(Math.min(18, Math.max(10, pitch * 0.6)));

@@ -9,7 +9,7 @@ import { Basket, bindSheet } from "./basket.js";
 import { Chart } from "./chart.js";
 import { Choice } from "./choice.js";
 import { follow, loadSeats } from "./documents.js";
-import { bindFilter, bindLegend, Filter } from "./filter.js";
+import { bindFilter, bindLegend, Filter, markSoldOut } from "./filter.js";
 import { FREE, Hall } from "./hall.js";
 import { describeLeft, SeatList } from "./seat-list.js";
 
@@ -83,6 +83,7 @@ async function start() {
   choice.onChange(() => choice.seats.size > 0 && hint(hall, choice, find));
   if (part("best-available")) bindBest(part("best-available"), find);
   for (const legend of root.querySelectorAll(".legend")) bindLegend(legend, filter);
+  if (part("legend")) markSoldOut(part("legend"), hall);
   if (part("filter")) bindFilter(part("filter"), filter, say);
   bindSheet(root);
   bindTools(chart, hall, sight);

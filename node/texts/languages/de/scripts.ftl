@@ -129,8 +129,8 @@ map-filtered = Der Plan zeigt nur, was Sie ausgewählt haben.
 map-unfiltered = Der Plan zeigt alle Plätze.
 none-like-these = Es gibt keine weiteren passenden Plätze.
 ask-for-fewer = Nehmen Sie weniger Tickets, oder suchen Sie überall statt an einer Stelle.
-best-for-you = Die besten für Sie: { $places }, zusammen { $total }.
-not-side-by-side = Nicht nebeneinander, aber nah beieinander: { $places }, zusammen { $total }.
+best-for-you = Die besten für Sie: { $places }. Tickets: { $total }.
+not-side-by-side = Nicht nebeneinander, aber nah beieinander: { $places }. Tickets: { $total }.
 show-others = Andere zeigen
 none-together = { $seats ->
     [one] Wir haben keinen passenden Platz gefunden.

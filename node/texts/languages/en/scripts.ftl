@@ -134,8 +134,8 @@ map-filtered = The map shows only seats that match your filters.
 map-unfiltered = The map shows all seats.
 none-like-these = There are no other matching seats.
 ask-for-fewer = Try fewer tickets or another part of the hall.
-best-for-you = Best available: { $places }. Total { $total }.
-not-side-by-side = Not side by side, but close together: { $places }. Total { $total }.
+best-for-you = Best available: { $places }. Tickets: { $total }.
+not-side-by-side = Not side by side, but close together: { $places }. Tickets: { $total }.
 show-others = Show others
 none-together = { $seats ->
     [one] We could not find a seat.

@@ -129,8 +129,8 @@ map-filtered = El plano muestra solo las butacas que coinciden con sus filtros.
 map-unfiltered = El plano muestra todas las butacas.
 none-like-these = No hay otras como estas.
 ask-for-fewer = Pida menos entradas o busque en cualquier lugar.
-best-for-you = Las mejores para usted: { $places }, { $total } en total.
-not-side-by-side = No juntas, pero cerca: { $places }, { $total } en total.
+best-for-you = Las mejores para usted: { $places }. Entradas: { $total }.
+not-side-by-side = No juntas, pero cerca: { $places }. Entradas: { $total }.
 show-others = Mostrar otras
 none-together = { $seats ->
     [one] No hemos encontrado ninguna butaca.
