@@ -347,8 +347,10 @@ impl SearchForm {
         // language.
         let count_before = found.items.len();
         found.items.retain(|item| item.class != "help");
-        found.total = found.total.saturating_sub(count_before - found.items.len());
         let count = |key: &str| Some(found.facets.as_ref()?.kinds.get(key).copied().unwrap_or(0));
+        let articles = count("help").unwrap_or(0).max(count_before - found.items.len());
+        found.total = found.total.saturating_sub(articles);
+        let has_more = !self.cursor.is_empty() || found.items.len() < found.total;
         let near_zips = found.understood.unknown_zip.as_ref().map(|unknown| NearbyZipCodes {
             zip: unknown.zip.clone(),
             others: unknown
@@ -405,7 +407,11 @@ impl SearchForm {
             near_zips,
             help,
             has_only_help,
-            next: found.next.clone().map(|cursor| self.build_url(|form| form.cursor = cursor)),
+            next: found
+                .next
+                .clone()
+                .filter(|_cursor| has_more)
+                .map(|cursor| self.build_url(|form| form.cursor = cursor)),
             products,
             alternatives_notice: (!alternatives.is_empty())
                 .then(|| alternatives_notice(texts, &found.understood, &conditions)),

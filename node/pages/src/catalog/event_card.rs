@@ -5,6 +5,7 @@ use std::sync::Arc;
 use marquee_http::App;
 use marquee_http::api::price_text::order_fee_notice;
 use marquee_http::api::start_text::format_start;
+use marquee_ledger::EventId;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -59,7 +60,7 @@ impl EventCard {
         now_ms: u64,
     ) -> Self {
         let facts = &listed.event.facts;
-        let next = listed.next.as_deref();
+        let next = listed.next.as_deref().map(|next| first_with_tickets(app, catalog, next, now_ms));
         let venue = next.and_then(|next| catalog.venue(next.venue));
         let dates = catalog.listed_showtimes(listed.event.id, now_ms).take(PERFORMANCE_COUNT_MAX + 1).count();
         // Link to the performance that the card shows.
@@ -68,12 +69,14 @@ impl EventCard {
         });
         let query = later.map(|next| format!("?at={}&date={}", next.venue, next.id)).unwrap_or_default();
         let note = match dates {
-            0 => texts.t("no-dates-yet").into_owned(),
+            0 => no_dates_note(catalog, texts, listed.event.id),
             1 => String::new(),
             dates if dates > PERFORMANCE_COUNT_MAX => texts.count("over-dates", PERFORMANCE_COUNT_MAX),
             dates => texts.count("dates", dates),
         };
-        let priced = next.and_then(|next| first_with_price(app, catalog, next, now_ms));
+        let spread = &app.replica.context().spread;
+        let priced =
+            next.and_then(|next| Some((next, spread.public_availability(next, now_ms).starting_price()?)));
         Self {
             href: format!("{}{query}", shop.event_path(catalog, &listed.event)),
             kind: texts.word("kind", facts.kind.word()),
@@ -113,20 +116,26 @@ pub(crate) fn format_venue_and_city(VenueDetails { name, city, .. }: &VenueDetai
     if name.ends_with(city.as_str()) { name.clone() } else { format!("{name}, {city}") }
 }
 
-/// Returns `next` with its "from" price or, if it has no tickets left, the venue's first later performance that has.
-fn first_with_price<'c>(
+/// Returns `next` or, if it has no tickets left, the venue's first later performance that has. A sold-out opening night
+/// must not make a whole run look sold out.
+pub(crate) fn first_with_tickets<'c>(
     app: &App,
     catalog: &'c CatalogIndex,
     next: &'c Performance,
     now_ms: u64,
-) -> Option<(&'c Performance, i64)> {
+) -> &'c Performance {
     let spread = &app.replica.context().spread;
-    let with_price =
-        |shown: &'c Performance| Some((shown, spread.public_availability(shown, now_ms).starting_price()?));
-    with_price(next).or_else(|| {
-        let later = catalog.showtimes_at(next.event, next.venue, next.schedule.starts_at_ms.max(now_ms));
-        let scheduled =
-            later.take(PERFORMANCE_COUNT_MAX).filter(|shown| shown.status == PerformanceStatus::Scheduled);
-        scheduled.map(Arc::as_ref).find_map(with_price)
-    })
+    let has_tickets = |shown: &Performance| !spread.public_availability(shown, now_ms).has_none_left();
+    if has_tickets(next) {
+        return next;
+    }
+    let later = catalog.showtimes_at(next.event, next.venue, next.schedule.starts_at_ms.max(now_ms));
+    let mut later = later.take(PERFORMANCE_COUNT_MAX).map(Arc::as_ref);
+    later.find(|shown| shown.status == PerformanceStatus::Scheduled && has_tickets(shown)).unwrap_or(next)
+}
+
+/// Returns the label of an event without upcoming performances.
+pub(crate) fn no_dates_note(catalog: &CatalogIndex, texts: Texts, event: EventId) -> String {
+    let has_ended = catalog.showtimes(event, 0).next().is_some();
+    texts.t(if has_ended { "no-upcoming-dates" } else { "no-dates-yet" }).into_owned()
 }

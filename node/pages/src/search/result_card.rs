@@ -10,6 +10,7 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Texts};
 
+use crate::catalog::event_card::{first_with_tickets, no_dates_note};
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::{SaleState, availability_note};
 
@@ -77,12 +78,11 @@ impl ResultCard {
         let matching =
             item.performance.as_ref().and_then(|shown| catalog.performance(shown.id.parse().ok()?));
         let performance = matching.map(|first| {
-            // A sold-out opening night must not make a whole run look sold out.
-            let is_gone = |shown: &Performance| spread.public_availability(shown, now_ms).has_none_left();
-            if options.is_for_performance || !is_gone(first) {
-                return &**first;
+            if options.is_for_performance {
+                &**first
+            } else {
+                first_with_tickets(app, catalog, first, now_ms)
             }
-            run_of(catalog, first, now_ms).find(|shown| !is_gone(shown)).unwrap_or(first)
         });
         let zone = item.venue.as_ref().map(|venue| venue.time_zone());
         let when = performance
@@ -92,10 +92,7 @@ impl ResultCard {
             performance.map(|shown| spread.public_availability(shown, now_ms)).unwrap_or_default();
         let note = match (performance, event) {
             (Some(shown), _) => sale_note(app, texts, shown, &availability, now_ms).unwrap_or_default(),
-            (None, Some(event)) if catalog.showtimes(event.id, 0).next().is_some() => {
-                texts.t("search-no-upcoming-dates").into_owned()
-            }
-            (None, Some(_event)) => texts.t("no-dates-yet").into_owned(),
+            (None, Some(event)) => no_dates_note(catalog, texts, event.id),
             (None, None) => String::new(),
         };
         let from = performance.zip(availability.starting_price()).map(|(shown, own)| {
@@ -151,23 +148,14 @@ fn sale_note(
 
 /// Returns the lowest "from" price among a performance and the next ones of its event at its venue.
 fn lowest_price_of_run(app: &App, catalog: &CatalogIndex, first: &Performance, now_ms: u64) -> Option<i64> {
-    run_of(catalog, first, now_ms)
-        .filter(|shown| shown.sale.currency == first.sale.currency)
+    catalog
+        .listed_showtimes_at(first.event, first.venue, now_ms)
+        .take(PERFORMANCES_MAX)
+        .filter(|shown| {
+            shown.status == PerformanceStatus::Scheduled && shown.sale.currency == first.sale.currency
+        })
         .filter_map(|shown| app.replica.context().spread.public_availability(shown, now_ms).starting_price())
         .min()
-}
-
-/// Returns the next scheduled performances of the same event at the same venue.
-fn run_of<'c>(
-    catalog: &'c CatalogIndex,
-    one: &Performance,
-    now_ms: u64,
-) -> impl Iterator<Item = &'c Performance> + use<'c> {
-    catalog
-        .listed_showtimes_at(one.event, one.venue, now_ms)
-        .take(PERFORMANCES_MAX)
-        .filter(|shown| shown.status == PerformanceStatus::Scheduled)
-        .map(|shown| &**shown)
 }
 
 /// Splits a text into highlighted and plain spans.

@@ -33,6 +33,7 @@ over-dates = { $count ->
 }
 
 dates-and-tickets = Termine und Tickets
+no-more-dates-hint = Es gibt keine weiteren Termine.
 no-dates-hint = Es gibt noch keine Termine. Schauen Sie später wieder vorbei.
 later-dates = Spätere Termine
 earlier-dates = Frühere Termine

@@ -37,6 +37,7 @@ over-dates = { $count ->
 
 # An event.
 dates-and-tickets = Dates and tickets
+no-more-dates-hint = There are no upcoming dates.
 no-dates-hint = There are no dates yet. Come back later.
 later-dates = Later dates
 earlier-dates = Earlier dates

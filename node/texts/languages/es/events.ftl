@@ -33,6 +33,7 @@ over-dates = { $count ->
 }
 
 dates-and-tickets = Fechas y entradas
+no-more-dates-hint = No hay próximas fechas.
 no-dates-hint = Todavía no hay fechas. Vuelva más adelante.
 later-dates = Fechas posteriores
 earlier-dates = Fechas anteriores

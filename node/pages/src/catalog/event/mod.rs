@@ -190,7 +190,7 @@ pub(crate) async fn build_event_page(
         .ok_or_else(|| Problem::not_found("event"))?;
     frame.address = page_context.event_url(event);
     let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
-    let showtimes = Showtimes::new(&page_context.app, &catalog, texts, &dates, now_ms);
+    let showtimes = Showtimes::new(&page_context.app, &catalog, texts, id, &dates, now_ms);
     let can_remind = page_context.app.settings().cluster.mail.is_enabled() && !event.is_draft();
     Ok(EventPage {
         frame,

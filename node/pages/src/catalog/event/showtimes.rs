@@ -42,6 +42,8 @@ pub(super) struct PerformanceBatch {
 
 pub(super) struct Showtimes {
     pub(super) days: Vec<DayShowtimes>,
+    /// Tells a finished event from one without dates.
+    pub(super) has_had_dates: bool,
     pub(super) has_tabs: bool,
     /// Index of the initially selected tab.
     pub(super) open_day: usize,
@@ -158,6 +160,7 @@ impl Showtimes {
         app: &App,
         catalog: &CatalogIndex,
         texts: Texts,
+        event: EventId,
         dates: &PerformanceBatch,
         now_ms: u64,
     ) -> Self {
@@ -197,6 +200,7 @@ impl Showtimes {
             .map(|shown| listed_day(catalog, shown, now_ms));
         venues.sort_by(|one, other| one.name.cmp(&other.name));
         Self {
+            has_had_dates: catalog.showtimes(event, 0).next().is_some(),
             has_tabs: days.len() > 1
                 && dates.shown.len() > DAY_TABS_THRESHOLD * shown_at.len().min(days.len()),
             open_day: days.keys().position(|day| Some(*day) == wanted).unwrap_or(0),

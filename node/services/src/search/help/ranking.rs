@@ -70,8 +70,9 @@ pub(in crate::search) fn search_with_articles(
     let has_place_or_date = found.understood.place.is_some() || found.understood.dates.is_some();
     // "Do children need a ticket?" is a question, but "something for my kids in the morning" is not.
     let has_condition = outcome.conditions.audience.is_some() || outcome.conditions.time_of_day.is_some();
+    let has_own_words = is_covered && !found.understood.text.is_empty();
     let is_question =
-        !has_place_or_date && (is_covered || !has_condition) && (!has_catalog_match || is_weak_match);
+        !has_place_or_date && (has_own_words || !has_condition) && (!has_catalog_match || is_weak_match);
     if is_help_only || is_question {
         return Ok(results_page(query, &ranked, offset, &found.hits).into());
     }
