@@ -7,7 +7,7 @@ use super::party_seating::{acceptable_categories, seat_party};
 use super::pricing::PriceRequest;
 use super::seat_selection;
 use crate::apply::privacy::erased_tables::Erased;
-use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::apply::{ApplyError, CommandResult, Ledger, LedgerEntry};
 use crate::command::{HoldRequest, Holder, Outcome, PricedSeat, Secret, Selection};
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
@@ -25,6 +25,20 @@ use crate::waitlist::{
     QueueCursor, QueuedParty, WAITING_PARTIES_MAX, Waitlist, WaitlistCommand, WaitlistRefusal,
     latest_expiry_ms, offer_deadline_ms, offers_end_ms,
 };
+
+impl Ledger {
+    /// Predicts whether the waitlist would reject a party because there are seats for it. Returns false if the
+    /// performance is not in memory.
+    #[must_use]
+    pub fn can_seat_party(&self, performance: PerformanceId, party: &Party) -> bool {
+        self.memory.peek_inventory(performance).is_some_and(|inventory| can_buy_now(inventory, party))
+    }
+}
+
+/// Free seats do not count while earlier parties are still to be offered them.
+fn can_buy_now(inventory: &Inventory, party: &Party) -> bool {
+    !inventory.waitlist.is_behind && seat_party(inventory, party).is_some()
+}
 
 impl LedgerEntry<'_> {
     pub(in crate::apply) fn apply_waitlist_command(
@@ -237,7 +251,7 @@ impl LedgerEntry<'_> {
         if inventory.waitlist.waiting >= WAITING_PARTIES_MAX {
             return Err(Refusal::Waitlist(WaitlistRefusal::Full).into());
         }
-        if !inventory.waitlist.is_behind && seat_party(inventory, party).is_some() {
+        if can_buy_now(inventory, party) {
             return Err(Refusal::Waitlist(WaitlistRefusal::SeatsAvailable).into());
         }
         self.check_party_limit(performance, party, contact).map(drop)

@@ -34,8 +34,10 @@ pub use extended::{ExtendedCommand, LogAnswer, LogCommand, RegisteredCommand};
 pub use handover_check::check_untrusted_step;
 use marquee_ledger::category_counts::SeatCounter;
 use marquee_ledger::record::encode_extension;
+use marquee_ledger::waitlist::Party;
 use marquee_ledger::{
-    EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, Request, journal,
+    EventId, FatalError, HoldPreview, Journal, Ledger, LedgerEntry, Options, OrganizationId, PerformanceId,
+    Request, journal,
 };
 use marquee_replication::{Digest, DigestLookup, GroupId, Level, MachineError, TableSet, TableVisitor};
 use marquee_schema::Extends as _;
@@ -178,6 +180,12 @@ impl GroupStateMachine {
             return HoldPreview::Undecided;
         }
         self.ledger.preview_hold(request, arrived_ms)
+    }
+
+    /// See [`Ledger::can_seat_party`].
+    #[must_use]
+    pub fn can_seat_party(&self, performance: PerformanceId, party: &Party) -> bool {
+        self.ledger.can_seat_party(performance, party)
     }
 
     /// Returns whether this group sells `venue` and its ledger has no response for `key`.
@@ -487,13 +495,13 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
         Ok(self.0.apply(&Request { key: None, command })?.result)
     }
 
-    fn may_hide(&self, performance: marquee_ledger::PerformanceId) -> Result<bool, FatalError> {
+    fn may_hide(&self, performance: PerformanceId) -> Result<bool, FatalError> {
         self.0.may_hide(performance)
     }
 
     fn limit_quantities(
         &mut self,
-        performance: marquee_ledger::PerformanceId,
+        performance: PerformanceId,
         limits: &marquee_ledger::pricing::QuantityLimits,
     ) -> Result<(), FatalError> {
         let limits = limits.clone();
@@ -503,7 +511,7 @@ impl LedgerAccess for LedgerAdapter<'_, '_> {
 
     fn offer_cards(
         &mut self,
-        performance: marquee_ledger::PerformanceId,
+        performance: PerformanceId,
         product: &marquee_ledger::card_products::CardProduct,
     ) -> Result<bool, FatalError> {
         let product = Box::new(product.clone());
@@ -538,7 +546,7 @@ fn unreadable_command_error(index: u64) -> FatalError {
 
 #[cfg(test)]
 mod tests {
-    use marquee_ledger::{PerformanceId, RequestKey};
+    use marquee_ledger::RequestKey;
     use marquee_replication::{EntryPosition, Machine as _};
     use redb::Database;
     use redb::backends::InMemoryBackend;

@@ -117,7 +117,9 @@ async fn erasure_and_opting_out_delete_entries() {
     let (path, entry) = (show.performance_path("waitlist"), show.performance_path("waitlist/entry"));
     let party = json!({"quantity": 2, "email": "ann@example.com"});
     show.post(&path, &[], &party).await.assert_problem(409, "waitlist-closed");
-    Box::pin(sell_out(&show)).await;
+    Box::pin(set_offers(&show, true)).await;
+    show.post(&path, &[], &party).await.assert_problem(409, "not-sold-out");
+    Box::pin(hold_all_seats(&show)).await;
     show.post(&path, &[], &json!({"quantity": 11, "email": "ann@example.com"}))
         .await
         .assert_problem(422, "invalid");

@@ -100,6 +100,10 @@ pub async fn add_party(
     context.count_sign_up(context.ip)?;
     let language = context.language.tag();
     if verified_account.is_none() {
+        // The ledger decides only when the guest confirms, which is too late to learn that there are seats.
+        if replica.group().inspect(|machine| machine.can_seat_party(id, &party)).await {
+            return Err(Refusal::Waitlist(WaitlistRefusal::SeatsAvailable).into());
+        }
         waitlist_offers::request_confirmation(replica, id, party, (email, language), secret).await?;
         return Ok(None);
     }
