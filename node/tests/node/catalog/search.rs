@@ -181,20 +181,31 @@ async fn sold_out_events_are_found_unless_filtered_by_availability() {
         }
     };
     with_timeout("the availability is published", is_published).await;
-    for (performance, is_last) in [(show.performance, false), (show.other_performance, true)] {
+    for performance in [show.performance, show.other_performance] {
         let free = marquee_node::cluster::public_cache::SeatAvailability {
             free: 0,
             capacity: 110,
             is_scheduled: true,
         };
         spread.publish_availability(group, performance, 9, 9, free);
-        let page = show.get("/search?q=harbour", &[("accept", "text/html")]).await;
-        let is_sold_out = String::from_utf8_lossy(&page.body).contains("Sold out");
-        assert_eq!(is_sold_out, is_last, "a card is sold out only with its whole run");
     }
     assert_eq!(result_titles(&search_page(&show, "q=harbour&available=1").await), [""; 0]);
     let all = search_page(&show, "q=harbour&limit=1").await;
     assert_eq!((&all["items"][0]["performance"]["free"], all["total"].as_u64()), (&json!(0), Some(1)));
+
+    // A card is sold out only with its whole run. Each query differs, because pages are cached.
+    let is_card_sold_out = async |words: &str| {
+        let page = show.get(&format!("/search?q={words}"), &[("accept", "text/html")]).await;
+        let html = String::from_utf8(page.body.to_vec()).unwrap();
+        html.split_once("data-testid=\"result\"").unwrap().1.contains("Sold out")
+    };
+    assert!(is_card_sold_out("harbour").await);
+    let app = &show.house.app;
+    let hall = app.replica.catalog_cache().read().performance(show.performance).unwrap().hall;
+    let offer = default_offer(&HOLD_TERMS, app.now_ms() + 24 * 3_600_000);
+    let action = Action::CreatePerformance { key: None, event: show.event, event_owner: None, hall, offer };
+    assert!(matches!(apply_catalog_action(&show.house, action).await, Outcome::Created(_)));
+    assert!(!is_card_sold_out("lights").await);
     show.close().await;
 }
 
