@@ -15,7 +15,8 @@ pub(crate) const LAST_MINUTE: u16 = FIRST_MINUTE + MINUTES_PER_DAY - 1;
 /// A range of local start times within one program day, which lasts from 06:00 to 05:59.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimeOfDay {
-    /// Minutes since the midnight before the program day, so 01:00 is 1,500. Both ends are inclusive.
+    /// Minutes since the midnight before the program day, so 01:00 is 1,500. Both ends are inclusive. If `first` is
+    /// greater, the range has the end and the beginning of a day.
     first: u16,
     last: u16,
 }
@@ -32,8 +33,8 @@ impl TimeOfDay {
     /// The Spanish afternoon, which lasts until dinner.
     pub(crate) const TARDE: Self = Self::hours(12, 21);
 
-    /// Parses two inclusive times, of which one may be omitted: `18:00-20:30`, `21:00-`, `-16:59`. Returns `None` if
-    /// the range is reversed or spans 06:00.
+    /// Parses two inclusive times, of which one may be omitted: `18:00-20:30`, `21:00-`, `-16:59`. A range can span 06:00,
+    /// as in `05:00-09:00`.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let minute = |text: &str, default: u16| {
@@ -45,7 +46,7 @@ impl TimeOfDay {
             Some(program_minute(hour * 60 + minute.parse::<u16>().ok().filter(|minute| *minute < 60)?))
         };
         let (first, last) = text.split_once('-').filter(|_ends| text != "-")?;
-        Self::new(minute(first, FIRST_MINUTE)?, minute(last, LAST_MINUTE)?)
+        Some(Self { first: minute(first, FIRST_MINUTE)?, last: minute(last, LAST_MINUTE)? })
     }
 
     /// Returns the earliest start, or `None` if the range begins with the day.
@@ -86,7 +87,9 @@ impl TimeOfDay {
         Timestamp::from_second(start).is_ok_and(|at| {
             let local_s = start + i64::from(zone.to_offset(at).seconds());
             let minute = local_s.div_euclid(60).rem_euclid(i64::from(MINUTES_PER_DAY)) as u16;
-            (self.first..=self.last).contains(&program_minute(minute))
+            let has_begun = self.first <= program_minute(minute);
+            let has_not_ended = program_minute(minute) <= self.last;
+            if self.first <= self.last { has_begun && has_not_ended } else { has_begun || has_not_ended }
         })
     }
 
@@ -116,4 +119,16 @@ pub(crate) const fn program_minute(minute: u16) -> u16 {
 fn clock_time(minute: u16) -> Time {
     // The casts are safe: both values are below 60.
     time((minute / 60 % 24) as i8, (minute % 60) as i8, 0, 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_range_can_span_the_start_of_the_day() {
+        let times = TimeOfDay::parse("05:00-09:00").unwrap();
+        let contained = [4, 5, 9, 10].map(|hour| times.contains(hour * 3_600, &TimeZone::UTC));
+        assert_eq!(contained, [false, true, true, false]);
+    }
 }

@@ -244,7 +244,7 @@ impl SearchRequest {
                 Some(Audience::from_word(audience.trim()).ok_or_else(|| invalid_param("audience", hint))?);
         }
         if !time_of_day.trim().is_empty() {
-            let hint = "enter a range such as 18:00-20:30, within a day that lasts from 06:00 to 05:59";
+            let hint = "enter a range such as 18:00-20:30, 21:00- or -16:59";
             self.time_of_day =
                 Some(TimeOfDay::parse(time_of_day.trim()).ok_or_else(|| invalid_param("time_of_day", hint))?);
         }

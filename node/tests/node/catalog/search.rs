@@ -253,7 +253,7 @@ async fn invalid_queries_get_helpful_errors() {
         ("price_max=99999999999999999999".to_owned(), "invalid-query"),
         ("currency=DOLLARS".to_owned(), "invalid-query"),
         ("audience=dogs".to_owned(), "invalid-query"),
-        ("time_of_day=20:00-18:00".to_owned(), "invalid-query"),
+        ("time_of_day=20:00-25:00".to_owned(), "invalid-query"),
         ("sort=best".to_owned(), "invalid-query"),
         ("limit=0".to_owned(), "invalid-query"),
         ("limit=101".to_owned(), "invalid-query"),

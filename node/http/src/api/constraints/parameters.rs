@@ -108,7 +108,8 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
             "children",
         ),
         "time_of_day" if is_search => {
-            matching_pattern("([0-9]{2}:[0-9]{2})?-([0-9]{2}:[0-9]{2})?", "18:00-20:30")
+            let time = "([01][0-9]|2[0-3]):[0-5][0-9]";
+            matching_pattern(&format!("({time}-({time})?|-{time})"), "18:00-20:30")
         }
         "sort" => one_of(["relevance", "date", "distance", "price", "rating"]),
         "size" => one_of(["a4", "home", "receipt"]),
