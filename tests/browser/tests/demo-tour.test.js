@@ -137,9 +137,6 @@ test("take the cinema offline", async () => {
   await card.getByText("The box office is offline").waitFor();
   assert.match(status().stdout, /box-office-offline/);
   await card.getByRole("link", { name: "Open the till" }).click();
-  await page.getByLabel("Name").fill("Bo Office");
-  await page.getByLabel("Password").fill("marquee-demo");
-  await press("Sign in");
   await page.getByText("No internet. Keep selling").waitFor();
   const { booking } = await sellAtTill();
   assert.equal((await page.request.get("/operator/cluster", { maxRedirects: 0 })).status(), 200, "the operator stays signed in");
