@@ -7,8 +7,6 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use serde::{Deserialize, Serialize};
-
 use crate::change::{Change, SeatStatus};
 use crate::compiled_layout::{CompiledLayout, CompiledSeat};
 use crate::error::FatalError;
@@ -25,8 +23,7 @@ const PERFORMANCES_MAX: usize = 200_000;
 const LAYOUTS_MAX: usize = 32;
 
 /// The seats of one price category. A standing place counts as a standard seat.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "[u32; 4]", into = "[u32; 4]")]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CategoryCount {
     /// Standard seats of any status.
@@ -40,7 +37,7 @@ pub struct CategoryCount {
 }
 
 /// The seats of a performance by price category.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CategoryCounts {
     /// The hall and version of the layout that defines the categories.
@@ -93,6 +90,12 @@ impl From<CategoryCount> for [u32; 4] {
 }
 
 impl CategoryCounts {
+    /// Restores the counts that another node has reported.
+    #[must_use]
+    pub const fn from_parts(layout: (HallId, u32), categories: Vec<CategoryCount>) -> Self {
+        Self { layout, categories }
+    }
+
     /// Adds the areas to the counts of the numbered seats.
     pub(crate) fn new(
         terms: &Terms,

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use marquee_ledger::category_counts::{CategoryCount, CategoryCounts};
-use marquee_ledger::read;
 use marquee_ledger::terms::PerformanceStatus;
+use marquee_ledger::{HallId, read};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,34 @@ pub struct SeatReport {
     is_scheduled: bool,
     /// `None` in the report of an older version.
     #[serde(default)]
-    by_category: Option<Arc<CategoryCounts>>,
+    by_category: Option<ReportedCounts>,
+}
+
+/// The ledger never stores its counts, so only the feed gives them an encoding.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "EncodedCounts", into = "EncodedCounts")]
+struct ReportedCounts(Arc<CategoryCounts>);
+
+#[derive(Serialize, Deserialize)]
+struct EncodedCounts {
+    layout: (HallId, u32),
+    categories: Vec<[u32; 4]>,
+}
+
+impl From<EncodedCounts> for ReportedCounts {
+    fn from(EncodedCounts { layout, categories }: EncodedCounts) -> Self {
+        let categories = categories.into_iter().map(CategoryCount::from).collect();
+        Self(Arc::new(CategoryCounts::from_parts(layout, categories)))
+    }
+}
+
+impl From<ReportedCounts> for EncodedCounts {
+    fn from(ReportedCounts(counts): ReportedCounts) -> Self {
+        Self {
+            layout: counts.layout,
+            categories: counts.categories.iter().copied().map(Into::into).collect(),
+        }
+    }
 }
 
 /// The tickets of a performance that the public can buy.
@@ -60,9 +87,9 @@ impl From<&read::Performance> for SeatAvailability {
 }
 
 impl SeatReport {
-    pub(crate) const fn new(totals: SeatAvailability, by_category: Option<Arc<CategoryCounts>>) -> Self {
+    pub(crate) fn new(totals: SeatAvailability, by_category: Option<Arc<CategoryCounts>>) -> Self {
         let SeatAvailability { free, capacity, is_scheduled } = totals;
-        Self { free, capacity, is_scheduled, by_category }
+        Self { free, capacity, is_scheduled, by_category: by_category.map(ReportedCounts) }
     }
 
     /// Returns the counts of all seats, including those that the public cannot buy.
@@ -74,7 +101,7 @@ impl SeatReport {
     /// Returns `None` unless the categories are those to which the performance's prices refer. The report and the
     /// catalog arrive separately, so they can disagree for a moment after a change of seat map.
     fn categories_for(&self, performance: &Performance) -> Option<&[CategoryCount]> {
-        let counts = self.by_category.as_deref().filter(|_counts| self.is_scheduled)?;
+        let ReportedCounts(counts) = self.by_category.as_ref().filter(|_counts| self.is_scheduled)?;
         (counts.layout == (performance.hall, performance.seat_map_version)).then_some(&counts.categories[..])
     }
 }

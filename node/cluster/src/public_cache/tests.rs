@@ -201,8 +201,11 @@ fn sign_out_outlives_its_tokens_and_then_expires() {
 #[test]
 fn seat_reports_are_readable_across_versions() {
     let totals = SeatAvailability { free: 5, capacity: 9, is_scheduled: true };
-    let by_category = rmp_serde::to_vec(&((HallId(3), 1), [[7, 3, 1, 1]])).unwrap();
-    let report = SeatReport::new(totals, Some(rmp_serde::from_slice(&by_category).unwrap()));
+    let by_category = marquee_ledger::category_counts::CategoryCounts::from_parts(
+        (HallId(3), 1),
+        vec![[7, 3, 1, 1].into()],
+    );
+    let report = SeatReport::new(totals, Some(Arc::new(by_category)));
     assert_eq!(decode::<SeatAvailability>(&encode(&report)), Some(totals), "an older node reads the totals");
 
     let spread = PublicCache::new(Arc::default(), Arc::default(), Arc::default(), Arc::new(|| 0));
