@@ -52,6 +52,7 @@ test("an organizer writes to ticket holders, and a guest refuses more of it by t
   const olga = await newPerson(browser, node.url);
   await signInAs(olga.page, node, "organizer");
   await olga.page.goto(`/organizer/performances/${stage.performance}`);
+  await olga.page.getByTestId("performance-more").click();
   await olga.page.getByTestId("announcements-link").click();
   await olga.page.getByLabel("Your message").fill("Doors open at 18:30.\n<b>Bring a coat.</b>");
   await olga.page.getByTestId("preview").click();

@@ -173,6 +173,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await cora.page.getByTestId("pay").click();
   await cora.page.locator("[data-testid=order-status][data-status=booked]").waitFor();
   await page.goto(live);
+  await page.getByTestId("performance-more").click();
   await press(page, "reschedule-link");
   await labelled(page, "Start").fill("2099-05-03T20:15");
   await press(page, "reschedule-see");
@@ -184,6 +185,7 @@ test("venue, hall, event, a series; a ticket is bought, seen live, refunded; the
   await cora.page.getByText(/8:15/).first().waitFor();
 
   // Performance cancelled: everybody gets everything back, and the page says when.
+  await page.getByTestId("performance-more").click();
   await press(page, "cancellation-link");
   assert.equal(await page.getByTestId("affected-money").innerText(), "$38.00");
   await type(page, "Reason", "The lead is ill");

@@ -205,11 +205,23 @@ impl PerformanceDetails {
         self.performance.is_undated()
     }
 
+    /// Returns whether the performance has numbered seats. Without them, pages offer no seat tools.
+    #[must_use]
+    pub fn has_seats(&self) -> bool {
+        has_seats(&self.hall, self.performance.seat_map_version)
+    }
+
     /// Returns the start of the performance, or for an order of cards its time of sale.
     #[must_use]
     pub fn supplied_at_ms(&self, order: &Order) -> u64 {
         if self.is_undated() { order.placed_at_ms } else { self.performance.schedule.starts_at_ms }
     }
+}
+
+/// Returns whether a version of a hall's seat map has numbered seats.
+#[must_use]
+pub fn has_seats(hall: &Hall, seat_map_version: u32) -> bool {
+    hall.map_summary(seat_map_version).is_some_and(|summary| summary.seats > 0)
 }
 
 /// A consistent snapshot of a performance's seats.

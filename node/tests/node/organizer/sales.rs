@@ -41,11 +41,8 @@ async fn organizer_sees_sales_finds_orders_and_refunds_after_review() {
         (element_text(&page, "held"), element_text(&page, "free")),
         ("1".to_owned(), "106".to_owned())
     );
-    // The current minute may have changed since the orders were placed.
-    let minutes = element_text(&page, "minutes");
-    let counts: Vec<u32> =
-        minutes.split(|letter: char| !letter.is_ascii_digit()).filter_map(|word| word.parse().ok()).collect();
-    assert!(counts[..2] == [30, 2] && counts[2] <= 2, "{minutes}");
+    assert_eq!(element_text(&page, "admitted"), "0");
+    assert_eq!(element_text(&page, "not-admitted"), "3");
     let best: Vec<_> = body_text(&page).split("data-testid=\"category\"").collect();
     assert!(
         best[1].contains("BEST") && best[1].contains(">3</td>") && best[1].contains(">$135.00</td>"),

@@ -115,7 +115,6 @@ org-dates-all = { $count ->
    *[other] { $count } Termine
 }
 org-dates-title = Termine
-org-all-dates = Alle Termine
 org-no-dates = Hier sind keine Termine
 org-no-dates-ahead = Keine kommenden Termine.
 org-later-dates = Spätere Termine
@@ -155,7 +154,6 @@ org-tickets-word = Tickets
 org-total = Summe
 org-prices = Preise
 
-org-performance = Dieser Termin
 org-performance-new = Neuer Termin
 org-performance-make = In den Verkauf geben
 org-performance-edit = Zeiten, Preise und Bedingungen
@@ -199,8 +197,6 @@ org-seat-map = Saalplan
 org-seat-map-current = Aktueller (Version { $version })
 org-seat-map-latest = Der neueste des Saals (Version { $version })
 org-seat-map-hint = Wird abgelehnt, wenn vergebene Plätze verloren gingen.
-org-kill-seats = Plätze sperren
-org-seat-map-live = Saalplan live
 
 org-series-new = Neue Terminreihe
 org-series-preview = Vorschau der Termine
@@ -247,8 +243,10 @@ org-sale-ends-before = Verkaufsende, Minuten davor
 org-minutes-before-hint = 0: zum Beginn.
 
 org-now = Jetzt gerade
-org-minutes = Bestellungen pro Minute
-org-minutes-words = Bestellungen in den letzten 30 Minuten: { $all }. Aktuelle Minute: { $last }.
+org-admissions = Einlass
+org-checked-in = Eingelassen
+org-not-checked-in = Nicht eingelassen
+org-inside = Jetzt im Haus
 org-by-category = Nach Preiskategorie
 org-refunds-failed = { $count ->
     [one] Eine Erstattung hat der Zahlungsdienst abgelehnt.

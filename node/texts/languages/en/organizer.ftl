@@ -115,7 +115,6 @@ org-dates-all = { $count ->
    *[other] { $count } performances
 }
 org-dates-title = Dates
-org-all-dates = All performances
 org-no-dates = No performances found
 org-no-dates-ahead = No upcoming performances.
 org-later-dates = Later performances
@@ -155,7 +154,6 @@ org-tickets-word = Tickets
 org-total = Total
 org-prices = Prices
 
-org-performance = This performance
 org-performance-new = New performance
 org-performance-make = Put on sale
 org-performance-edit = Times, prices and terms
@@ -199,8 +197,6 @@ org-seat-map = Seat map
 org-seat-map-current = Current (version { $version })
 org-seat-map-latest = Latest (version { $version })
 org-seat-map-hint = You cannot switch to a version that removes sold or held seats.
-org-kill-seats = Block seats
-org-seat-map-live = Live seat map
 
 org-series-new = New series
 org-series-preview = Preview dates
@@ -247,8 +243,10 @@ org-sale-ends-before = Sales end (minutes before the start)
 org-minutes-before-hint = 0 means at the start time.
 
 org-now = Right now
-org-minutes = Orders per minute
-org-minutes-words = Orders in the last 30 minutes: { $all }. Current minute: { $last }.
+org-admissions = Admissions
+org-checked-in = Checked in
+org-not-checked-in = Not checked in
+org-inside = Inside now
 org-by-category = By price category
 org-refunds-failed = { $count ->
     [one] One refund was declined by the payment provider.

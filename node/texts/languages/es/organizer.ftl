@@ -115,7 +115,6 @@ org-dates-all = { $count ->
    *[other] { $count } fechas
 }
 org-dates-title = Fechas
-org-all-dates = Todas las fechas
 org-no-dates = Aquí no hay fechas
 org-no-dates-ahead = No hay fechas próximas.
 org-later-dates = Fechas posteriores
@@ -155,7 +154,6 @@ org-tickets-word = Entradas
 org-total = Total
 org-prices = Precios
 
-org-performance = Esta función
 org-performance-new = Nueva función
 org-performance-make = Ponerla a la venta
 org-performance-edit = Horarios, precios y condiciones
@@ -199,8 +197,6 @@ org-seat-map = Plano
 org-seat-map-current = Actual (versión { $version })
 org-seat-map-latest = El último de la sala (versión { $version })
 org-seat-map-hint = Se rechaza si se perdieran plazas ocupadas.
-org-kill-seats = Bloquear plazas
-org-seat-map-live = Plano en vivo
 
 org-series-new = Nueva serie
 org-series-preview = Vista previa de fechas
@@ -247,8 +243,10 @@ org-sale-ends-before = Fin de venta, minutos antes
 org-minutes-before-hint = 0: al comienzo.
 
 org-now = Ahora mismo
-org-minutes = Pedidos por minuto
-org-minutes-words = Pedidos en los últimos 30 minutos: { $all }. Minuto actual: { $last }.
+org-admissions = Accesos
+org-checked-in = Han entrado
+org-not-checked-in = No han entrado
+org-inside = Dentro ahora
 org-by-category = Por categoría de precio
 org-refunds-failed = { $count ->
     [one] La pasarela rechazó una devolución.

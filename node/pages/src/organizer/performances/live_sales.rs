@@ -5,7 +5,6 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::replica::Failure;
-use marquee_cluster::reports::order_rate::{WINDOW_MINUTES, orders_per_minute};
 use marquee_cluster::reports::revenue::RevenueTotals;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{distinct_hall_name, format_venue};
@@ -13,6 +12,7 @@ use marquee_http::catalog::publishing::preview_path;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::PerformanceId;
 use marquee_ledger::change::SeatStatus;
+use marquee_ledger::office::door::Visitors;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::organizations::storefronts::event_path;
 use marquee_services::selling::reports::queries::SeatStatusCounts;
@@ -24,6 +24,7 @@ use super::add_ons::AddOnTable;
 use super::reservations::{ReservationRow, reservation_rows};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::books::balances::balances_path;
+use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::{Badge, Breadcrumb, OccupancyBar, format_amounts, performance_badge};
 use crate::web::visit::{NavItem, PageLayout};
 
@@ -36,7 +37,6 @@ struct LiveSalesPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
     here: String,
-    event_href: String,
     public_href: String,
     analytics_href: String,
     balances_href: String,
@@ -57,13 +57,14 @@ struct LiveSalesPage {
     held: String,
     killed: String,
     money: Option<SalesTotalsView>,
-    minutes: OrdersPerMinuteChart,
+    admissions: AdmissionsView,
     rows: Vec<CategoryRow>,
     add_ons: AddOnTable,
     /// The sales that `add_ons` lacks.
     gaps: Gaps,
     reservations: Vec<ReservationRow>,
     is_scheduled: bool,
+    has_seats: bool,
 }
 
 /// Refund progress of a cancelled performance.
@@ -83,10 +84,12 @@ struct SalesTotalsView {
     refunds_failed: Option<String>,
 }
 
-/// Orders per minute, as the bars of a chart 60 units high.
-struct OrdersPerMinuteChart {
-    bars: Vec<(usize, u32, u32)>,
-    words: String,
+struct AdmissionsView {
+    admitted: String,
+    /// Sold tickets that have not been scanned.
+    missing: String,
+    /// `None` unless exits or re-entries make it differ from `admitted`.
+    inside: Option<String>,
 }
 
 struct CategoryRow {
@@ -114,21 +117,20 @@ pub(in crate::organizer) async fn show_live_sales(
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
     let app = organizer.app.clone();
-    let now_ms = organizer.localizer.now_ms();
     // Reading a stadium's seats takes milliseconds, so use a blocking thread.
     let read = move || -> Result<_, Failure> {
         let seats = app.selling.current_seats(id)?;
-        let minutes = orders_per_minute(&app.replica.snapshot()?.ledger()?, id, now_ms)?;
-        Ok((seats, minutes))
+        let visitors = app.replica.snapshot()?.ledger()?.visitors(id)?;
+        Ok((seats, visitors))
     };
     let read = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?;
-    let (seats, minutes) = read?;
+    let (seats, visitors) = read?;
     let seats = seats.ok_or_else(|| Problem::not_found("performance"))?;
     let takings = organizer.app.selling.revenue(RevenueScope::Performance(id), REVENUE_TIMEOUT).await;
     let (add_ons, gaps) = AddOnTable::load(&organizer, RevenueScope::Performance(id)).await?;
     let reservations = reservation_rows(&organizer, &details)?;
     let cancelled = RefundProgressView::load(&organizer, &details, takings.as_deref()).await?;
-    let page = build_page(&organizer, &details, &seats, &minutes, takings.as_deref(), reservations, &done);
+    let page = build_page(&organizer, &details, &seats, visitors, takings.as_deref(), reservations, &done);
     let waitlist = organizer.app.replica.snapshot()?.ledger()?.waitlist(id).map_err(Failure::from)?;
     let waiting_parties = details
         .event
@@ -142,7 +144,7 @@ fn build_page(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
     seats: &SeatMapState,
-    minutes: &[u32; WINDOW_MINUTES],
+    visitors: Visitors,
     takings: Option<&RevenueTotals>,
     reservations: Vec<ReservationRow>,
     done: &str,
@@ -164,7 +166,6 @@ fn build_page(
             Breadcrumb::new(format!("/organizer/events/{}", event.id), event.facts.title.clone()),
         ],
         here: format!("/organizer/performances/{}", performance.id),
-        event_href: format!("/organizer/events/{}", event.id),
         public_href: preview_path(event).unwrap_or_else(|| {
             if schedule.is_planned() {
                 event_path(&organizer.app.replica.catalog_cache().read(), event)
@@ -212,10 +213,11 @@ fn build_page(
             refunds_failed: (takings.refunds_failed > 0)
                 .then(|| localizer.count("org-refunds-failed", takings.refunds_failed)),
         }),
-        minutes: OrdersPerMinuteChart::new(organizer, minutes),
+        admissions: AdmissionsView::new(localizer, visitors, counts.booked),
         rows: category_rows(organizer, details, seats, takings),
         reservations,
         is_scheduled,
+        has_seats: details.has_seats(),
     }
 }
 
@@ -251,21 +253,13 @@ impl RefundProgressView {
     }
 }
 
-impl OrdersPerMinuteChart {
-    fn new(organizer: &OrganizerContext, minutes: &[u32; WINDOW_MINUTES]) -> Self {
-        let most = u64::from(*minutes.iter().max().unwrap_or(&0)).max(1);
-        let bars = minutes.iter().enumerate().map(|(nth, count)| {
-            // The height is at most 60, so the cast is lossless.
-            let height = (u64::from(*count) * 60 / most) as u32;
-            (nth * 10, 60 - height, height)
-        });
-        let all: u64 = minutes.iter().map(|count| u64::from(*count)).sum();
-        let last = minutes.last().copied().unwrap_or(0);
-        let (all, last) =
-            (organizer.localizer.format_number(all), organizer.localizer.format_number(last.into()));
+impl AdmissionsView {
+    fn new(localizer: &Localizer, visitors: Visitors, sold: u32) -> Self {
+        let number = |count: u32| localizer.format_number(count.into());
         Self {
-            bars: bars.collect(),
-            words: organizer.localizer.with2("org-minutes-words", "all", &all, "last", &last),
+            admitted: number(visitors.admitted),
+            missing: number(sold.saturating_sub(visitors.admitted)),
+            inside: (visitors.inside != visitors.admitted).then(|| number(visitors.inside)),
         }
     }
 }
