@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::tz::TimeZone;
 use marquee_ledger::{EventId, VenueId};
 use marquee_search::document::{Currency, EntityClass, Kind, PriceRange};
+use marquee_search::places::Point;
 use marquee_search::query::{
     Facets, Hit, MatchStrictness, PriceBand, QueryInterpretation, Results, SearchOutcome, TextWithHighlights,
 };
@@ -202,6 +203,14 @@ pub struct ParsedLocationBody {
     pub approximate: bool,
     /// Other locations with the same name or code, each usable as `place`.
     pub others: Vec<String>,
+}
+
+impl ParsedLocationBody {
+    /// Returns the center of the search.
+    #[must_use]
+    pub fn point(&self) -> Option<Point> {
+        Point::new(self.lat, self.lon)
+    }
 }
 
 /// A maximum price.

@@ -1,9 +1,10 @@
-//! Finds a seller's season tickets, gift cards and passes. They are few and have no date, so they are not indexed.
+//! Finds season tickets, gift cards and passes. They are few and have no date, so they are not indexed.
 
-use marquee_http::App;
-use marquee_http::search::body::SearchResultsBody;
-use marquee_ledger::OrganizationId;
+use marquee_http::search::body::{ParsedLocationBody, SearchResultsBody};
+use marquee_ledger::VenueId;
 use marquee_search::matching::{Document, Query};
+use marquee_search::places::Point;
+use marquee_state::catalog::cache::CatalogIndex;
 
 use super::SearchForm;
 use crate::selling::gift_card_shop::{ProductView, card_shop_path, products_on_sale};
@@ -16,6 +17,9 @@ const PACKAGE_WORDS: &str = "season subscription subscriptions subscribe subscri
 const GIFT_CARD_WORDS: &str = "gift gifts giftcard giftcards voucher vouchers certificate card cards \
     gutschein gutscheine geschenk geschenkgutschein geschenkkarte verschenken regalo regalos regalar vale tarjeta tarjetas";
 const PASS_WORDS: &str = "pass passes multi movie cinema mehrfachkarte mehrfachkarten zehnerkarte bono bonos";
+
+/// The marketplace shows the gift cards and passes of this many venues.
+const CARD_VENUES_MAX: usize = 20;
 
 #[derive(Default)]
 pub(super) struct Products {
@@ -59,14 +63,24 @@ impl Products {
         // Listing packages queries each venue's group, so the marketplace does that only if no event can be meant.
         let is_about_products = found.items.iter().all(|item| item.class == "help")
             || [PACKAGE_WORDS, GIFT_CARD_WORDS].iter().any(|kind_words| is_match("", kind_words));
-        let seller = form.shop.seller().or_else(|| is_about_products.then(|| only_seller(app))?);
-        let Some(seller) = seller else { return Self::default() };
-        let venues = app.replica.catalog_cache().read().storefront_venues(seller, app.now_ms());
+        let (venues, card_venues) = {
+            let catalog = app.replica.catalog_cache().read();
+            match form.shop.seller() {
+                Some(seller) => (
+                    catalog.storefront_venues(seller, app.now_ms()),
+                    Vec::from_iter(catalog.card_venues(seller)),
+                ),
+                None if is_about_products => {
+                    let center = found.understood.place.as_ref().and_then(ParsedLocationBody::point);
+                    marketplace_venues(&catalog, center, app.now_ms())
+                }
+                None => return Self::default(),
+            }
+        };
         let mut packages = PackageCard::list(page_context, &form.shop, &venues, None).await;
         packages.retain(|package| is_match(&package.name, PACKAGE_WORDS));
 
         let mut gift_cards = Vec::new();
-        let card_venues = app.replica.catalog_cache().read().card_venues(seller);
         for id in card_venues {
             let Some(venue) = app.replica.catalog_cache().read().listed_venue(id).cloned() else { continue };
             for (product_id, product) in products_on_sale(page_context, id).unwrap_or_default() {
@@ -90,11 +104,21 @@ impl Products {
     }
 }
 
-/// Returns the owner of all listed venues, if there is only one.
-fn only_seller(app: &App) -> Option<OrganizationId> {
-    let catalog = app.replica.catalog_cache().read();
-    let listed = catalog.venues_all().filter_map(|venue| catalog.listed_venue(venue.id));
-    let mut owners = listed.map(|venue| venue.stamp.owner);
-    let first = owners.next()?;
-    owners.all(|owner| owner == first).then(|| OrganizationId::from_owner(first))
+/// Returns the listed venues that may have packages, and those that have cards, each nearest to `center` first.
+fn marketplace_venues(
+    catalog: &CatalogIndex,
+    center: Option<Point>,
+    now_ms: u64,
+) -> (Vec<VenueId>, Vec<VenueId>) {
+    let mut venues: Vec<VenueId> =
+        catalog.venues_all().map(|venue| venue.id).filter(|id| catalog.listed_venue(*id).is_some()).collect();
+    if let Some(center) = center {
+        venues.sort_by_cached_key(|id| {
+            catalog.venue_point(*id).map_or(u32::MAX, |point| point.distance_km(center) as u32)
+        });
+    }
+    let has_cards = |id: &VenueId| catalog.card_products(*id).any(|(_id, product)| product.is_on_sale);
+    let card_venues = venues.iter().copied().filter(has_cards).take(CARD_VENUES_MAX).collect();
+    venues.retain(|id| catalog.upcoming_at_venue(*id, now_ms).next().is_some());
+    (venues, card_venues)
 }

@@ -507,7 +507,7 @@ pub(crate) async fn wait_until(condition: impl AsyncFn() -> bool) {
 }
 
 #[tokio::test]
-async fn a_storefront_search_finds_season_tickets_and_gift_cards() {
+async fn the_search_finds_season_tickets_and_gift_cards() {
     let show = SalesFixture::open().await;
     Season::new(&show, json!({})).await.create(&[]).await;
     sales::offer(&show, &sales::gift_card()).await;
@@ -526,7 +526,15 @@ async fn a_storefront_search_finds_season_tickets_and_gift_cards() {
         assert_eq!(["package-card", "gift-card-result"].map(has), expected, "{words}");
         assert!(!(expected.contains(&true) && has("no-results")), "{words}");
     }
-    assert_shows(&Browser::new(&show.house).get("/search?q=season+tickets").await, 200, &["Fridays"]);
+
+    let venue =
+        json!({"kind": "club", "name": "Cellar", "city": "Chicago", "country": "US", "time_zone": "UTC"});
+    let other_seller = show.bearer(STRANGER, &[Role::Organizer]);
+    assert_eq!(show.post("/v1/venues", &[("authorization", &other_seller)], &venue).await.status, 201);
+    for (words, part) in [("season+tickets", "Fridays"), ("gift+cards+in+Chicago", "gift-card-result")] {
+        let page = Browser::new(&show.house).get(&format!("/search?q={words}")).await;
+        assert!(body_text(&page).contains(part), "the marketplace of two sellers lacks {part}");
+    }
     show.close().await;
 }
 
