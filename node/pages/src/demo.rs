@@ -14,7 +14,7 @@ use axum::response::Response;
 use marquee_cluster::reports::revenue::for_each_order;
 use marquee_http::extract::Query;
 use marquee_http::{Problem, kinds};
-use marquee_ledger::{OfficeId, OrganizationId, PackageId, VenueId};
+use marquee_ledger::{OfficeId, OrganizationId, PackageId, PerformanceId, VenueId};
 use marquee_services::organizations::storefronts::{event_path, storefront_path};
 use marquee_services::selling::packages::public_packages;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -39,6 +39,14 @@ pub const CLERK_EMAIL: &str = "boxoffice@marquee.example";
 pub const CLERK_NAME: &str = "Bo Office";
 /// The operator's login.
 pub const OPERATOR_EMAIL: &str = "operator@marquee.example";
+/// The login that owns the museum.
+pub const MUSEUM_EMAIL: &str = "museum@marquee.example";
+/// The login that owns the club.
+pub const CLUB_EMAIL: &str = "club@marquee.example";
+/// The catalog key of the venue with timed entry.
+pub const MUSEUM_KEY: &str = "tidewater";
+/// The catalog key of the venue with a guest list.
+pub const CLUB_KEY: &str = "boiler-house";
 /// The catalog key of the venue with the till, the door and the cards.
 pub const CINEMA_KEY: &str = "grand-lake";
 /// The catalog key of the venue with season tickets.
@@ -125,9 +133,27 @@ struct TourPage {
     event: Option<String>,
     series: Option<PackageId>,
     cinema: Option<VenueId>,
+    museum: Option<NextPerformance>,
+    club: Option<NextPerformance>,
     box_office: Option<BoxOffice>,
     /// The QR code of an unused ticket for today, as SVG and as text.
     ticket: Option<(String, String)>,
+}
+
+/// A venue's next performance that has not started.
+struct NextPerformance {
+    id: PerformanceId,
+    /// The event's page in its seller's storefront.
+    event_path: String,
+}
+
+impl NextPerformance {
+    fn find(page_context: &PageContext, venue_key: &str) -> Option<Self> {
+        let catalog = page_context.app.replica.catalog_cache().read();
+        let venue = venue_by_key(&catalog, venue_key)?;
+        let next = catalog.upcoming_at_venue(venue.id, page_context.app.now_ms()).next()?;
+        Some(Self { id: next.id, event_path: event_path(&catalog, catalog.event(next.event)?) })
+    }
 }
 
 impl Tour {
@@ -170,6 +196,8 @@ pub(crate) async fn show_tour(
         event: None,
         series: None,
         cinema,
+        museum: NextPerformance::find(&page_context, MUSEUM_KEY),
+        club: NextPerformance::find(&page_context, CLUB_KEY),
         box_office: cinema.and_then(|id| BoxOffice::find(app, id)),
         ticket: cinema
             .and_then(|id| unused_ticket_code(&page_context, id))

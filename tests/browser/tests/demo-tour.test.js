@@ -66,11 +66,11 @@ test("the home page has full shelves, and leads to the storefront and the things
   const sizes = await page.locator(".shelf").evaluateAll((shelves) => shelves.map((shelf) => shelf.children.length));
   assert.ok(sizes.length >= 3 && sizes.every((size) => size >= 4), String(sizes));
   await eventually("a movie tonight", async () => (await api(node.url)("GET", "/v1/search?q=movies+tonight")).items.length);
-  await page.getByRole("link", { name: "Visit the storefront" }).click();
+  await page.getByRole("link", { name: "Visit the storefront", description: "Lantern Row Productions" }).click();
   await page.waitForURL("**/s/*");
   await page.getByTestId("demo-link").click();
   await page.waitForURL("**/demo");
-  assert.equal(await page.getByTestId("start").count(), 6);
+  assert.equal(await page.getByTestId("start").count(), 8);
 });
 
 test("buy", async () => {

@@ -31,7 +31,7 @@ for (const role of ["guest", "customer", "organizer", "box_office", "support", "
   test(`the header is one row with whole labels: ${role}`, async () => {
     const { page, context } = await newPerson(browser, node.url);
     await page.goto("/");
-    const storefront = await page.getByRole("link", { name: "Visit the storefront" }).getAttribute("href");
+    const storefront = await page.getByRole("link", { name: "Visit the storefront", description: "Lantern Row Productions" }).getAttribute("href");
     if (role !== "guest") await signInAs(page, node, role);
     for (const language of ["en", "de", "es"]) {
       await context.setExtraHTTPHeaders({ "accept-language": language });

@@ -5,6 +5,7 @@ mod customer;
 mod edge;
 mod gift_cards;
 mod history;
+mod other_sellers;
 mod ports;
 mod rush;
 mod sales_rules;
@@ -22,8 +23,8 @@ use std::process::ExitCode;
 use marquee_config::Settings;
 use marquee_mail::MailCatcher;
 use marquee_pages::demo::{
-    CLERK_EMAIL, CLERK_NAME, CUSTOMER_EMAIL, GIFT_CARD_CODE, OPERATOR_EMAIL, ORGANIZER_EMAIL, PASSWORD,
-    PROMO_CODE,
+    CLERK_EMAIL, CLERK_NAME, CLUB_EMAIL, CUSTOMER_EMAIL, GIFT_CARD_CODE, MUSEUM_EMAIL, OPERATOR_EMAIL,
+    ORGANIZER_EMAIL, PASSWORD, PROMO_CODE,
 };
 use marquee_services::accounts::NewAccount;
 use marquee_services::accounts::{Error, create_account};
@@ -42,15 +43,16 @@ use crate::node::Node;
 const SETTINGS_TOML: &str = include_str!("../../../../config/demo.toml");
 /// Sender of the demo's e-mails.
 const MAIL_FROM: &str = "Marquee <tickets@marquee.example>";
-/// The demo accounts: role, e-mail address, name and zip code.
-const DEMO_ACCOUNTS: [(Role, &str, &str, &str); 5] = [
-    (Role::Customer, CUSTOMER_EMAIL, CUSTOMER_NAME, "10001"),
-    (Role::Organizer, ORGANIZER_EMAIL, "Olive Organizer", "10001"),
-    (Role::BoxOffice, CLERK_EMAIL, CLERK_NAME, "10001"),
-    (Role::Support, "support@marquee.example", "Sam Support", "10001"),
-    (Role::Operator, OPERATOR_EMAIL, "Opal Operator", "10001"),
+/// The demo accounts: role, e-mail address and name.
+const DEMO_ACCOUNTS: [(Role, &str, &str); 5] = [
+    (Role::Customer, CUSTOMER_EMAIL, CUSTOMER_NAME),
+    (Role::Organizer, ORGANIZER_EMAIL, "Olive Organizer"),
+    (Role::BoxOffice, CLERK_EMAIL, CLERK_NAME),
+    (Role::Support, "support@marquee.example", "Sam Support"),
+    (Role::Operator, OPERATOR_EMAIL, "Opal Operator"),
 ];
 const CUSTOMER_NAME: &str = "Dana Demo";
+const ACCOUNT_ZIP: &str = "10001";
 
 /// JSON output of the command.
 #[derive(Serialize)]
@@ -122,22 +124,25 @@ async fn start_mail_catcher(address: IpAddr) -> Result<MailCatcher, CliError> {
 
 /// Creates the demo accounts that do not exist yet.
 async fn create_demo_accounts(node: &Node) -> Result<(), CliError> {
-    let app = node.app();
-    for (role, email, name, zip) in DEMO_ACCOUNTS {
-        let account = NewAccount {
-            email: email.parse()?,
-            password: Password::new(PASSWORD),
-            name: name.parse()?,
-            zip: Some(zip.parse()?),
-        };
-        let roles = std::iter::once(role).collect();
-        match create_account(&app.replica, &app.passwords, None, account, roles).await {
-            Ok(_made) => {}
-            Err(Error::Refused(accounts::Refusal::EmailTaken)) => {}
-            Err(error) => return Err(error.into()),
-        }
+    for (role, email, name) in DEMO_ACCOUNTS {
+        create_demo_account(node, role, email, name).await?;
     }
     Ok(())
+}
+
+async fn create_demo_account(node: &Node, role: Role, email: &str, name: &str) -> Result<(), CliError> {
+    let app = node.app();
+    let account = NewAccount {
+        email: email.parse()?,
+        password: Password::new(PASSWORD),
+        name: name.parse()?,
+        zip: Some(ACCOUNT_ZIP.parse()?),
+    };
+    let roles = std::iter::once(role).collect();
+    match create_account(&app.replica, &app.passwords, None, account, roles).await {
+        Ok(_) | Err(Error::Refused(accounts::Refusal::EmailTaken)) => Ok(()),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Adds the sample data that is missing or outdated. The organizer's edits can make a step fail, so only a failed
@@ -146,12 +151,14 @@ async fn add_sample_data(node: &Node, arguments: &DemoArguments) -> Result<(), C
     if arguments.empty {
         return Ok(());
     }
-    let exchanges = Box::pin(sales_rules::allow_exchanges(node)).await;
+    let exchanges = Box::pin(sales_rules::allow_exchanges(node, ORGANIZER_EMAIL)).await;
     Box::pin(import::import_demo_catalog(node, ORGANIZER_EMAIL)).await?;
     let mut results = vec![
         exchanges,
         Box::pin(sales_rules::apply(node)).await,
         Box::pin(tonight::add_screenings(node)).await,
+        Box::pin(other_sellers::add_museum(node)).await,
+        Box::pin(other_sellers::add_club(node)).await,
     ];
     if !arguments.no_history {
         results.push(Box::pin(tonight::add_tickets(node)).await);
@@ -171,11 +178,7 @@ impl DemoOutput {
     fn new(nodes: Vec<DemoNodeOutput>, gateway: String, mail: String) -> Self {
         let accounts = DEMO_ACCOUNTS
             .iter()
-            .map(|(role, email, _name, _zip)| DemoAccountOutput {
-                role: role.name(),
-                email,
-                password: PASSWORD,
-            })
+            .map(|(role, email, _name)| DemoAccountOutput { role: role.name(), email, password: PASSWORD })
             .collect();
         Self { nodes, box_offices: Vec::new(), gateway, mail, accounts }
     }
@@ -220,6 +223,7 @@ impl DemoOutput {
             text.push_str(&format!("  {:<11} {}\n", account.role, account.email));
         }
         if !arguments.empty {
+            text.push_str(&format!("  museum      {MUSEUM_EMAIL}\n  club        {CLUB_EMAIL}\n"));
             let (title, code) = (sales_rules::EVENT_TITLE, PROMO_CODE);
             text.push_str(&format!(
                 "\nTo try fees and add-ons, book \"{title}\" with the promo code {code}.\n\

@@ -36,16 +36,16 @@ const PRICE_LISTS: [(&str, (u16, u16), &str); 2] =
 const LIST_FIELDS: [TermsField; 4] =
     [TermsField::Concessions, TermsField::Prices, TermsField::RefundDeadline, TermsField::TicketLimit];
 
-/// Allows exchanges throughout the organization. Call it before the import, so that no performance is written twice.
-pub(super) async fn allow_exchanges(node: &Node) -> Result<(), CliError> {
+/// Allows exchanges throughout an account's organization. Call it before the import, so that no performance is written twice.
+pub(super) async fn allow_exchanges(node: &Node, email: &str) -> Result<(), CliError> {
     let mut layer = TermsLayer::default();
     layer.terms.rules.push(RuleChange::AllowsExchange(true));
-    DemoSeller::new(node).await?.add_layer(TermsScope::Organization, layer).await
+    DemoSeller::new(node, email).await?.add_layer(TermsScope::Organization, layer).await
 }
 
 /// Adds the events' terms, the promo code, and the cinema's price lists, cards and clerk to the imported catalog.
 pub(super) async fn apply(node: &Node) -> Result<(), CliError> {
-    let seller = DemoSeller::new(node).await?;
+    let seller = DemoSeller::new(node, ORGANIZER_EMAIL).await?;
     let forms: BTreeMap<String, PartialTermsForm> = serde_json::from_str(EVENT_TERMS)?;
     for (key, form) in forms {
         let mut faults = FieldFaults::default();
@@ -89,8 +89,8 @@ struct DemoSeller {
 }
 
 impl DemoSeller {
-    async fn new(node: &Node) -> Result<Self, CliError> {
-        let claims = claims_for(node, ORGANIZER_EMAIL).await?;
+    async fn new(node: &Node, email: &str) -> Result<Self, CliError> {
+        let claims = claims_for(node, email).await?;
         let context = RequestContext::new(node.app().clone(), Some(claims));
         Ok(Self { context, organization: OrganizationId::from_owner(claims.account) })
     }

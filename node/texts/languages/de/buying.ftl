@@ -41,6 +41,7 @@ card-lost-hint = Der Server fragt selbst beim Zahlungsdienst nach.
 
 concession-adult = Erwachsene
 concession-child = Kind
+concession-infant = Kleinkind
 concession-student = Studierende
 concession-senior = Senioren
 concession-senior-citizen = Senioren

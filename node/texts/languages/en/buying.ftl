@@ -46,6 +46,7 @@ card-lost-hint = The server checks the status with the gateway.
 # Ticket types that many organizers have.
 concession-adult = Adult
 concession-child = Child
+concession-infant = Infant
 concession-student = Student
 concession-senior = Senior
 concession-senior-citizen = Senior citizen

@@ -41,6 +41,7 @@ card-lost-hint = El servidor pregunta por sí mismo a la pasarela.
 
 concession-adult = Adulto
 concession-child = Infantil
+concession-infant = Bebé
 concession-student = Estudiante
 concession-senior = Mayores
 concession-senior-citizen = Mayores

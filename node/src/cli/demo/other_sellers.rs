@@ -1,0 +1,94 @@
+//! The museum and the club, which are sellers of their own. Repeating the setup keeps their organizers' edits.
+
+use marquee_formats::import::SourceFile;
+use marquee_ledger::office::door::AdmissionRules;
+use marquee_ledger::{OfficeId, OrganizationId, VenueId};
+use marquee_pages::demo::{CLUB_EMAIL, CLUB_KEY, MUSEUM_EMAIL, MUSEUM_KEY, venue_by_key};
+use marquee_services::office::door;
+use marquee_state::accounts::Role;
+use marquee_state::organizations::{Edit, ProfileField};
+
+use super::staff::claims_for;
+use super::{create_demo_account, sales_rules};
+use crate::cli::{CliError, import};
+use crate::node::Node;
+
+const MINUTE_MS: u64 = 60_000;
+
+const MUSEUM: Seller = Seller {
+    email: MUSEUM_EMAIL,
+    owner_name: "Mira Museum",
+    name: "Tidewater Museum",
+    street_address: "40 Ferry Landing, Baltimore, MD 21230",
+    color: 0x000f_6b6b,
+    venue_key: MUSEUM_KEY,
+    catalog_path: "config/demo-museum.json",
+    catalog: include_str!("../../../../config/demo-museum.json"),
+};
+const CLUB: Seller = Seller {
+    email: CLUB_EMAIL,
+    owner_name: "Cleo Club",
+    name: "The Boiler House",
+    street_address: "9 Foundry Alley, Detroit, MI 48207",
+    color: 0x00c2_185b,
+    venue_key: CLUB_KEY,
+    catalog_path: "config/demo-club.json",
+    catalog: include_str!("../../../../config/demo-club.json"),
+};
+
+struct Seller {
+    email: &'static str,
+    owner_name: &'static str,
+    name: &'static str,
+    street_address: &'static str,
+    color: u32,
+    venue_key: &'static str,
+    catalog_path: &'static str,
+    catalog: &'static str,
+}
+
+/// Adds the museum, whose time slots have an admission window.
+pub(super) async fn add_museum(node: &Node) -> Result<(), CliError> {
+    let replica = &node.app().replica;
+    let office = OfficeId::for_venue(MUSEUM.add(node).await?.partition());
+    let rules = door::rules(replica, office, None)?;
+    if rules.has_default_closing && rules.opens_ms_before.is_none() {
+        let window = AdmissionRules {
+            opens_ms_before: Some(15 * MINUTE_MS),
+            closes_ms_after: 30 * MINUTE_MS,
+            has_default_closing: false,
+            ..rules
+        };
+        door::set_rules(replica, office, None, window).await?;
+    }
+    Ok(())
+}
+
+/// Adds the club, with withheld tickets and a guest list for each coming night.
+pub(super) async fn add_club(node: &Node) -> Result<(), CliError> {
+    CLUB.add(node).await.map(drop)
+}
+
+impl Seller {
+    /// Creates the login and the brand, imports the catalog, and returns the venue.
+    async fn add(&self, node: &Node) -> Result<VenueId, CliError> {
+        let app = node.app();
+        create_demo_account(node, Role::Organizer, self.email, self.owner_name).await?;
+        let organization = OrganizationId::from_owner(claims_for(node, self.email).await?.account);
+        if app.selling.brand(organization).is_none() {
+            let profile = Edit::Profile(vec![
+                ProfileField::Name(self.name.to_owned()),
+                ProfileField::LegalName(format!("{}, Inc.", self.name)),
+                ProfileField::StreetAddress(self.street_address.to_owned()),
+                ProfileField::ContactEmail(self.email.to_owned()),
+                ProfileField::Color(Some(self.color)),
+            ]);
+            app.organizations().change(None, None, organization, profile).await?;
+        }
+        Box::pin(sales_rules::allow_exchanges(node, self.email)).await?;
+        let file = SourceFile { name: self.catalog_path.to_owned(), text: self.catalog.to_owned() };
+        Box::pin(import::import_demo_files(node, self.email, &[file])).await?;
+        let venue = venue_by_key(&app.replica.catalog_cache().read(), self.venue_key).map(|venue| venue.id);
+        venue.ok_or_else(|| CliError::new(format!("the catalog has no venue {}", self.venue_key)))
+    }
+}
