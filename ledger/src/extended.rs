@@ -8,6 +8,7 @@ use crate::answers::AnswerCorrection;
 use crate::bank_transfer::BankPayment;
 use crate::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::campaigns::Campaign;
+use crate::capacity::{CapacityChange, CapacityRefusal};
 use crate::card_products::{CardHoldRequest, CardProduct};
 use crate::cards::{CardCommand, CardRefusal, CardState, CreditSource};
 use crate::checkout::HoldResize;
@@ -174,6 +175,9 @@ pub enum ExtendedCommand {
         /// The limits. Those of tiers and add-ons that the terms lack are ignored.
         limits: QuantityLimits,
     },
+    /// Sets a performance's own [capacity and withheld tickets](crate::capacity). Freed tickets go to its waitlist first.
+    #[stored(since = 22)]
+    SetCapacity(Box<CapacityChange>),
     /// Cancels tickets with a chosen refund, or refunds chosen tickets.
     #[stored(since = 15)]
     Refund(Box<RefundCommand>),
@@ -291,6 +295,7 @@ impl ExtendedCommand {
             Self::Package(command) => Some(command.package.partition()),
             Self::EditCode(edit) => Some(edit.partition),
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
+            Self::SetCapacity(change) => Some(change.performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
             Self::MoveSubscriber(request) => Some(request.order.partition()),
             Self::TransferTickets(transfer) => Some(transfer.order.partition()),
@@ -346,6 +351,7 @@ impl ExtendedCommand {
             | Self::Package(_)
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
+            | Self::SetCapacity(_)
             | Self::Refund(_)
             | Self::Card(_)
             | Self::RefundToCredit { .. }
@@ -394,6 +400,7 @@ impl ExtendedCommand {
             | Self::HoldCards(_)
             | Self::EditCode(_)
             | Self::LimitQuantities { .. }
+            | Self::SetCapacity(_)
             | Self::Refund(_)
             | Self::Card(_)
             | Self::RefundToCredit { .. }
@@ -496,6 +503,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 20)]
     Basket(BasketRefusal),
+    /// See [`CapacityRefusal`].
+    #[error(transparent)]
+    #[stored(since = 22)]
+    Capacity(CapacityRefusal),
     /// See [`StatementRefusal`].
     #[error(transparent)]
     #[stored(since = 15)]

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::category_counts::{CategoryCount, CategoryCounts, count_numbered_seats};
 use crate::change::{SeatChange, SeatStatus};
 use crate::command::{PricedSeat, SeatOrArea};
-use crate::compiled_layout::{CompiledLayout, CompiledSeat};
+use crate::compiled_layout::{CompiledArea, CompiledLayout, CompiledSeat};
 use crate::error::FatalError;
 use crate::ids::{OrderId, PerformanceId};
 use crate::layout::{SeatIndex, SeatKind};
@@ -102,9 +102,9 @@ impl Inventory {
         let header: Option<InventoryCounts> = tables::read_record(&*tables.headers, performance.0)?;
         let header = header
             .ok_or_else(|| FatalError::contradiction(format!("the counts of {performance} are missing")))?;
-        let counted = InventoryCounts::from_statuses(&plan, &statuses);
-        if header.seats != counted.seats {
-            let (counts, found) = (header.seats, counted.seats);
+        let found = count_statuses(&statuses);
+        if header.seats != found {
+            let counts = header.seats;
             return Err(FatalError::contradiction(format!(
                 "{performance} counts {counts:?} seats by status, and has {found:?}"
             )));
@@ -163,13 +163,20 @@ impl Inventory {
         self.statuses[seat as usize] == SeatStatus::Free
     }
 
-    /// Returns the remaining capacity of an area.
+    /// Returns the number of an area's tickets that are for sale.
     pub(crate) fn area_capacity_left(&self, area: u16) -> u32 {
         self.header.areas[usize::from(area)].free()
     }
 
     pub(crate) fn area_counts(&self) -> &[AreaCount] {
         &self.header.areas
+    }
+
+    /// Returns an area's counts for a change, which the entry's change event then reports.
+    pub(crate) fn area_mut(&mut self, area: u16) -> &mut AreaCount {
+        self.mark_changed();
+        self.touched.areas.insert(area);
+        &mut self.header.areas[usize::from(area)]
     }
 
     pub(crate) fn category_counts(&self) -> CategoryCounts {
@@ -236,10 +243,11 @@ impl Inventory {
 
     /// Replaces the layout. Every taken seat and occupied area must keep its index in the new plan. Call
     /// [`set_performance`](Self::set_performance) afterwards.
-    pub(crate) fn set_layout(&mut self, plan: Arc<CompiledLayout>) {
+    pub(crate) fn set_layout(&mut self, plan: Arc<CompiledLayout>, areas: Vec<AreaCount>) {
         self.statuses.resize(plan.seats.len(), SeatStatus::Free);
         self.owners.resize(plan.seats.len(), NO_OWNER);
-        self.header.recount(&plan, &self.statuses);
+        self.header.seats = count_statuses(&self.statuses);
+        self.header.areas = areas;
         self.categories = count_numbered_seats(&plan, &self.statuses);
         self.runs = vec![0; plan.rows.len()];
         self.clear_runs = vec![0; plan.rows.len()];
@@ -285,11 +293,7 @@ impl Inventory {
                         self.recount_row(done);
                     }
                 }
-                SeatOrArea::Area(area) => {
-                    let count = &mut self.header.areas[usize::from(area)];
-                    move_area_admission(count, from.0, to.0)?;
-                    self.touched.areas.insert(area);
-                }
+                SeatOrArea::Area(area) => move_area_admission(self.area_mut(area), from.0, to.0)?,
             }
         }
         if let Some(last) = row {
@@ -301,6 +305,15 @@ impl Inventory {
     /// Returns whether all of `places` are available. Admissions to the same area must fit its remaining
     /// capacity together.
     pub(crate) fn are_free(&self, places: &[PricedSeat]) -> bool {
+        self.have_room(places, AreaCount::free)
+    }
+
+    /// Like [`are_free`](Self::are_free), but also accepts withheld tickets. This is for recovered orders.
+    pub(crate) fn are_unsold(&self, places: &[PricedSeat]) -> bool {
+        self.have_room(places, AreaCount::unsold)
+    }
+
+    fn have_room(&self, places: &[PricedSeat], room: fn(AreaCount) -> u32) -> bool {
         let seats_free = places.iter().all(|place| match place.place {
             SeatOrArea::Seat(seat) => self.status(seat) == Some(SeatStatus::Free),
             SeatOrArea::Area(area) => usize::from(area) < self.plan.areas.len(),
@@ -309,7 +322,9 @@ impl Inventory {
         seats_free
             && places.iter().all(|place| match place.place {
                 SeatOrArea::Seat(_) => true,
-                SeatOrArea::Area(area) => in_area(area) <= self.area_capacity_left(area) as usize,
+                SeatOrArea::Area(area) => {
+                    in_area(area) <= room(self.header.areas[usize::from(area)]) as usize
+                }
             })
     }
 
@@ -404,22 +419,22 @@ impl Inventory {
 }
 
 impl InventoryCounts {
-    /// Builds the counts for a plan with these seat statuses and empty areas.
-    pub(crate) fn from_statuses(plan: &CompiledLayout, statuses: &[SeatStatus]) -> Self {
-        let mut header = Self::default();
-        header.recount(plan, statuses);
-        header
-    }
-
-    /// Copies the area capacities from `plan` and recounts the seats.
-    fn recount(&mut self, plan: &CompiledLayout, statuses: &[SeatStatus]) {
-        self.areas.resize(plan.areas.len(), AreaCount::default());
-        for (count, area) in self.areas.iter_mut().zip(&plan.areas) {
-            count.capacity = area.capacity;
+    /// Builds the counts of a performance in which nothing is taken.
+    pub(crate) fn empty(plan: &CompiledLayout) -> Self {
+        let empty = |area: &CompiledArea| AreaCount { capacity: area.capacity, ..AreaCount::default() };
+        Self {
+            seq: 0,
+            seats: count_statuses(&vec![SeatStatus::Free; plan.seats.len()]),
+            areas: plan.areas.iter().map(empty).collect(),
         }
-        self.seats = [0; 4];
-        statuses.iter().for_each(|status| self.seats[*status as usize] += 1);
     }
+}
+
+/// Returns the number of seats, indexed by [`SeatStatus`].
+fn count_statuses(statuses: &[SeatStatus]) -> [u32; 4] {
+    let mut counts = [0; 4];
+    statuses.iter().for_each(|status| counts[*status as usize] += 1);
+    counts
 }
 
 fn price_list(offer: &PerformanceRecord, plan: &CompiledLayout) -> Vec<Option<i64>> {
@@ -451,5 +466,7 @@ fn move_area_admission(count: &mut AreaCount, from: SeatStatus, to: SeatStatus) 
         SeatStatus::Booked => count.booked += 1,
         SeatStatus::Free | SeatStatus::Killed => {}
     }
+    // A recovered order takes withheld tickets once the free ones are gone.
+    count.withheld = count.withheld.min(count.unsold());
     Ok(())
 }

@@ -47,7 +47,8 @@
 //! The [`audit`] checks these on any copy of the tables, except the fourth, which the [`journal`] enforces:
 //!
 //! 1. A seat of a performance has at most one owner, and at most one ledger sells a given venue.
-//! 2. free + held + booked + killed = capacity, for each performance and each area.
+//! 2. free + held + booked + killed = capacity, for each performance and each area. An area's withheld
+//!    tickets count as killed.
 //! 3. Every order's postings sum to zero. The captured amount minus refunds is fully accounted for by its
 //!    valid tickets, retained fees and pending refunds.
 //! 4. The same idempotency key always gets the same response.
@@ -64,6 +65,7 @@ mod booking_number;
 pub mod buyer_correction;
 mod cache;
 pub mod campaigns;
+pub mod capacity;
 pub mod card_products;
 pub mod cards;
 pub mod category_counts;

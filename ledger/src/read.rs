@@ -94,7 +94,7 @@ pub struct SeatCounts {
     pub killed: u32,
 }
 
-/// Counts of an area's admissions by status. They sum to the capacity.
+/// Counts of an area's admissions by status. With the [withheld tickets](Reader::area_counts), they sum to the capacity.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct AreaCounts {
     /// For sale.

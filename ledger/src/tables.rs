@@ -222,20 +222,30 @@ pub(crate) struct InventoryCounts {
 /// Capacity and occupancy of a general-admission area.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-pub(crate) struct AreaCount {
-    pub(crate) capacity: u32,
-    pub(crate) held: u32,
-    pub(crate) booked: u32,
-}
-
-impl AreaCount {
-    pub(crate) const fn taken(self) -> u32 {
-        self.held + self.booked
-    }
-
-    pub(crate) const fn free(self) -> u32 {
-        self.capacity.saturating_sub(self.taken())
-    }
+#[non_exhaustive]
+pub struct AreaCount {
+    /// The sum of the free, held, booked and withheld tickets.
+    pub capacity: u32,
+    /// Tickets that are held for a customer.
+    pub held: u32,
+    /// Sold tickets and comps.
+    pub booked: u32,
+    /// Tickets that are kept off sale for comps.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub withheld: u32,
+    /// The number of valid comps that took a withheld ticket.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub(crate) comped: u32,
+    /// Whether the capacity differs from the layout's.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub is_overridden: bool,
+    /// When staff last set the capacity or the withheld tickets, in Unix milliseconds.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub set_at_ms: u64,
 }
 
 /// Seats that one command took off sale.

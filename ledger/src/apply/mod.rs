@@ -608,6 +608,7 @@ impl LedgerEntry<'_> {
             ExtendedCommand::LimitQuantities { performance, limits } => {
                 self.limit_quantities(*performance, limits).map(from_base)
             }
+            ExtendedCommand::SetCapacity(change) => self.set_capacity(change).map(from_base),
             ExtendedCommand::Refund(command) => self.apply_refund_command(command).map(from_base),
             ExtendedCommand::RemoveSandboxSales(step) => self.remove_sandbox_sales(step).map(from_base),
             ExtendedCommand::Discarded(command) => self.apply_discarded(command),

@@ -156,7 +156,7 @@ fn load_tallies(
             findings.add_violation(|| format!("the layout of {id} is missing"));
             continue;
         };
-        let header = match headers.get(key.value())? {
+        let header: Option<InventoryCounts> = match headers.get(key.value())? {
             Some(bytes) => findings.decode_or_report(bytes.value(), || format!("inventory of {id}")),
             None => None,
         };
@@ -164,7 +164,12 @@ fn load_tallies(
             findings.add_violation(|| format!("{id} has no inventory"));
             continue;
         };
-        let (seat_count, area_capacities) = hall.clone();
+        let (seat_count, mut area_capacities) = hall.clone();
+        for (capacity, count) in area_capacities.iter_mut().zip(&header.areas) {
+            if count.is_overridden {
+                *capacity = count.capacity;
+            }
+        }
         let areas = vec![(0, 0); area_capacities.len()];
         let (status, stored, claimed) = (offer.status, [0; 4], [0; 4]);
         let event = offer.terms.event;
@@ -562,6 +567,8 @@ impl SeatAuditor<'_> {
             let fits = owned.iter().all(|(capacity, held, booked)| held + booked <= *capacity);
             findings
                 .check(fits, || format!("an area of {id} is oversold: {owned:?} (capacity, held, booked)"));
+            let fits = tally.header.areas.iter().all(|area| area.withheld <= area.unsold());
+            findings.check(fits, || format!("an area of {id} withholds more tickets than it has left"));
         }
     }
 

@@ -46,9 +46,17 @@ impl PackageDate {
         categories: Vec<String>,
         now_ms: u64,
     ) -> Self {
-        let terms = record.terms.clone();
-        let remains = record.status == PerformanceStatus::Scheduled
-            && now_ms < terms.starts_at_ms.min(terms.sales_end_ms());
+        let date = Self::scheduled(performance, record.terms.clone(), categories, now_ms);
+        Self { remains: date.remains && record.status == PerformanceStatus::Scheduled, ..date }
+    }
+
+    pub(super) fn scheduled(
+        performance: PerformanceId,
+        terms: Terms,
+        categories: Vec<String>,
+        now_ms: u64,
+    ) -> Self {
+        let remains = now_ms < terms.starts_at_ms.min(terms.sales_end_ms());
         Self { performance, terms, remains, categories }
     }
 
@@ -263,7 +271,9 @@ pub(super) fn key_index(keys: &[String], key: &str) -> Option<u8> {
     u8::try_from(keys.iter().position(|known| known == key)?).ok()
 }
 
-fn check_one_seat_map<'d>(dates: impl Iterator<Item = &'d PackageDate>) -> Result<(), PackageRefusal> {
+pub(super) fn check_one_seat_map<'d>(
+    dates: impl Iterator<Item = &'d PackageDate>,
+) -> Result<(), PackageRefusal> {
     if count_distinct(dates.map(PackageDate::seat_map)) > 1 {
         Err(PackageRefusal::SeatMapsDiffer)
     } else {

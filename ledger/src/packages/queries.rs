@@ -6,6 +6,7 @@ use std::collections::btree_map::{BTreeMap, Entry};
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;
 
+use super::pricing::check_one_seat_map;
 use super::{Package, PackageDate, PackageDefinition, PackageHold, PackageKind, Renewal, SeriesTicket};
 use crate::apply::legacy::Steps;
 use crate::command::PricedSeat;
@@ -17,6 +18,7 @@ use crate::office::rows::{OfficeRows, group_scope};
 use crate::order::Order;
 use crate::pricing::{Basket, SaleKind};
 use crate::read::Reader;
+use crate::terms::Terms;
 
 /// A package as a new subscriber can buy it at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -46,6 +48,23 @@ pub struct OfferPrice {
     pub singles: i64,
 }
 
+impl Package {
+    /// Returns the [prices](PackageOffer::prices) that the package would have if these were its scheduled performances.
+    /// Each comes with its terms and the keys of its price categories.
+    #[must_use]
+    pub fn prices_with(
+        &self,
+        level: Level,
+        performances: Vec<(PerformanceId, Terms, Vec<String>)>,
+        now_ms: u64,
+    ) -> Vec<OfferPrice> {
+        let dates = performances
+            .into_iter()
+            .map(|(id, terms, categories)| PackageDate::scheduled(id, terms, categories, now_ms));
+        offer_prices(self, &PackageDate::remaining(dates.collect()), now_ms, level)
+    }
+}
+
 impl Reader<'_> {
     /// Returns a package.
     pub fn package(&self, id: PackageId) -> Result<Option<Package>, FatalError> {
@@ -71,9 +90,7 @@ impl Reader<'_> {
         now_ms: u64,
     ) -> Result<PackageOffer, FatalError> {
         let dates = self.remaining_dates(&package, now_ms)?;
-        let prices = (0..package.shares.len())
-            .filter_map(|index| offer_price(&package, &dates, index, now_ms, Steps::at(level)))
-            .collect();
+        let prices = offer_prices(&package, &dates, now_ms, level);
         Ok(PackageOffer { package, dates: dates.iter().map(|date| date.performance).collect(), prices })
     }
 
@@ -239,6 +256,15 @@ impl Reader<'_> {
         }
         Ok(dates)
     }
+}
+
+fn offer_prices(package: &Package, dates: &[PackageDate], now_ms: u64, level: Level) -> Vec<OfferPrice> {
+    if package.is_series() && check_one_seat_map(dates.iter()).is_err() {
+        return Vec::new();
+    }
+    (0..package.shares.len())
+        .filter_map(|index| offer_price(package, dates, index, now_ms, Steps::at(level)))
+        .collect()
 }
 
 fn offer_price(

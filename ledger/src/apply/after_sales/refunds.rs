@@ -318,7 +318,8 @@ impl LedgerEntry<'_> {
     }
 
     /// Cancels `tickets`, which must be valid, and notifies their holders. Their seats go back on sale, except
-    /// that the numbered seats of `occupied` are killed. The caller must book the money and save the order.
+    /// that the numbered seats of `occupied` are killed, and that comps return the withheld tickets that they took. The
+    /// caller must book the money and save the order.
     pub(in crate::apply) fn revoke_tickets(
         &mut self,
         order: &mut Order,
@@ -338,7 +339,15 @@ impl LedgerEntry<'_> {
             }
         }
         let (performance, booked) = (order.performance, booked_by(order.id));
-        self.inventory_mut(performance)?.transition_seats(freed, booked, FREE_SEAT)?;
+        let inventory = self.inventory_mut(performance)?;
+        inventory.transition_seats(freed.iter().copied(), booked, FREE_SEAT)?;
+        for place in freed {
+            if let SeatOrArea::Area(area) = place
+                && order.is_comp()
+            {
+                inventory.area_mut(area).return_comps(1);
+            }
+        }
         if !seats.is_empty() {
             seats.sort_unstable();
             let id = self.next_id(performance);

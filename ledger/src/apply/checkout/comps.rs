@@ -6,7 +6,7 @@ use crate::apply::holds::lifecycle::ValidatedHold;
 use crate::apply::holds::pricing::PriceRequest;
 use crate::apply::holds::seat_selection;
 use crate::apply::{CommandResult, LedgerEntry};
-use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice};
+use crate::command::{HoldRequest, Holder, Outcome, PaymentChoice, SeatOrArea};
 use crate::comps::{COMP_GATEWAY, CompRequest};
 use crate::history::{Actor, OrderAction};
 use crate::hold::Hold;
@@ -17,6 +17,7 @@ use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
     /// Books free tickets. The sale period, the waiting room, the waitlist and the ticket limit do not apply.
+    /// In an area, they take [withheld tickets](crate::capacity) before free ones.
     pub(in crate::apply) fn issue_comps(&mut self, request: &CompRequest) -> CommandResult {
         let CompRequest { performance, selection, secret, recipient, reason, by } = request;
         let (performance, now_ms, max_seats) =
@@ -28,10 +29,15 @@ impl LedgerEntry<'_> {
             return Err(Refusal::SaleOver.into());
         }
         let currency = inventory.offer.terms.currency;
-        let mut places = seat_selection::select_seats(inventory, selection, max_seats)?;
+        let mut places = seat_selection::select_comp_seats(inventory, selection, max_seats)?;
         let priced = PriceRequest { performance, kind: SaleKind::Comp, options: None, previous: None };
         let pricing = self.price_seats(priced, &mut places)?;
         // All checks passed; no rejection past this point.
+        for place in &places {
+            if let SeatOrArea::Area(area) = place.place {
+                self.inventory_mut(performance)?.area_mut(area).release_for_comp();
+            }
+        }
         let (holder, selection) = (Holder::Account(*by), selection.clone());
         let hold = HoldRequest { performance, holder, selection, secret: *secret, options: None };
         let customers = Vec::new();

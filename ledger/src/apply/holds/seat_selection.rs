@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::best_available::{self, SeatCriteria};
+use crate::capacity::AreaCount;
 use crate::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
 use crate::inventory::Inventory;
 use crate::layout::SeatIndex;
@@ -39,8 +40,19 @@ pub(in crate::apply) fn select_seats(
     match selection {
         Selection::Seats(seats) => select_exact_seats(inventory, seats),
         Selection::BestAvailable(wish) => select_best_available(inventory, wish),
-        Selection::Areas(wishes) => select_area_admissions(inventory, wishes),
+        Selection::Areas(wishes) => select_area_admissions(inventory, wishes, AreaCount::free),
     }
+}
+
+/// Like [`select_seats`], but an area's withheld tickets are available too.
+pub(in crate::apply) fn select_comp_seats(
+    inventory: &Inventory,
+    selection: &Selection,
+    places_max: u32,
+) -> Result<Vec<PricedSeat>, Refusal> {
+    let Selection::Areas(wishes) = selection else { return select_seats(inventory, selection, places_max) };
+    check_quantity(selection, places_max)?;
+    select_area_admissions(inventory, wishes, AreaCount::unsold)
 }
 
 pub(in crate::apply) fn check_quantity(selection: &Selection, places_max: u32) -> Result<(), Refusal> {
@@ -115,7 +127,11 @@ fn select_best_available(inventory: &Inventory, wish: &BestAvailable) -> Result<
         .collect()
 }
 
-fn select_area_admissions(inventory: &Inventory, wishes: &[AreaRequest]) -> Result<Vec<PricedSeat>, Refusal> {
+fn select_area_admissions(
+    inventory: &Inventory,
+    wishes: &[AreaRequest],
+    room: fn(AreaCount) -> u32,
+) -> Result<Vec<PricedSeat>, Refusal> {
     let mut quantities: BTreeMap<(u16, u8), u32> = BTreeMap::new();
     for wish in wishes {
         *quantities.entry((wish.area, wish.concession)).or_default() += u32::from(wish.quantity);
@@ -129,7 +145,7 @@ fn select_area_admissions(inventory: &Inventory, wishes: &[AreaRequest]) -> Resu
         *per_area.entry(area).or_default() += quantity;
     }
     for (area, quantity) in per_area {
-        let free = inventory.area_capacity_left(area);
+        let free = room(inventory.area_counts()[usize::from(area)]);
         if quantity > free {
             return Err(Refusal::AreaFull { area, free });
         }

@@ -91,6 +91,9 @@ impl LedgerEntry<'_> {
                 let admissions = repeat_n(SeatOrArea::Area(area), count as usize);
                 inventory.transition_seats(admissions, (status, NO_OWNER), FREE_SEAT)?;
             }
+            if counts.comped > 0 {
+                inventory.area_mut(area).return_comps(counts.comped);
+            }
         }
         let holds: Vec<HoldId> = self.memory.performance_holds(performance).collect();
         for id in holds {

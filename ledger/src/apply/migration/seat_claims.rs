@@ -151,8 +151,10 @@ impl LedgerEntry<'_> {
                     killed.push(seat);
                 }
                 SeatOrArea::Area(area)
-                    if usize::from(area) < inventory.area_counts().len()
-                        && inventory.area_capacity_left(area) > 0 =>
+                    if inventory
+                        .area_counts()
+                        .get(usize::from(area))
+                        .is_some_and(|count| count.unsold() > 0) =>
                 {
                     inventory.transition_seats([place], FREE_SEAT, CLAIMED_ADMISSION)?;
                     record.areas.push(area);

@@ -1,5 +1,6 @@
-//! Performances with their layouts, terms, stock, sellers and on-sales.
+//! Performances with their layouts, terms, capacity, stock, sellers and on-sales.
 
+mod capacity;
 mod on_sales;
 mod sellers;
 pub(super) mod setup;

@@ -8,6 +8,7 @@ use redb::ReadableTable;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::state_updates::FREE_SEAT;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
+use crate::capacity::{AreaCount, counts_after_layout_change};
 use crate::change::{Change, OutboxTask, SeatStatus, SellerEvent};
 use crate::command::{Outcome, SeatOrArea};
 use crate::compiled_layout::{self, CompiledLayout};
@@ -71,7 +72,7 @@ impl LedgerEntry<'_> {
         };
         self.save_performance(performance, &offer)?;
         self.memory.index_performance(performance);
-        let header = InventoryCounts::from_statuses(&plan, &vec![SeatStatus::Free; plan.seats.len()]);
+        let header = InventoryCounts::empty(&plan);
         self.tables.headers.insert(&id_key(performance.0), record::encode(&header).as_slice())?;
         // Advance the sequence number, as for any other change.
         self.inventory_mut(performance)?.mark_changed();
@@ -106,10 +107,12 @@ impl LedgerEntry<'_> {
         if replan {
             let before = self.load_layout(offer.terms.hall, offer.terms.layout_version)?;
             let after = self.load_layout(hall, version)?;
-            check_taken_seats_kept(self.inventory(performance)?, &before, &after)?;
+            let inventory = self.inventory(performance)?;
+            let areas = counts_after_layout_change(inventory.area_counts(), &before, &after);
+            check_taken_seats_kept(inventory, &before, &after, &areas)?;
             let categories = check_append_only("price categories", &before.categories, &after.categories);
             renumbered = renumbered.or(categories.err());
-            plan = self.memory.compiled_layout(&self.tables, hall, version)?;
+            plan = self.memory.compiled_layout(&self.tables, hall, version)?.map(|plan| (plan, areas));
             if self.level >= levels::GOING_LIVE {
                 sold_kills = self.tables.offices.all::<SoldKilledSeats>(performance.0)?;
                 renumber_sold_kills(&mut sold_kills, &before, &after);
@@ -139,9 +142,9 @@ impl LedgerEntry<'_> {
             if terms.last_rescheduling() == offer.terms.last_rescheduling() { offer.coming } else { 0 };
         let offer = PerformanceRecord { terms: terms.clone(), coming, ..offer };
         self.save_performance(performance, &offer)?;
-        if let Some(plan) = plan {
+        if let Some((plan, areas)) = plan {
             self.memory.count_cached_seats(&plan);
-            self.inventory_mut(performance)?.set_layout(plan);
+            self.inventory_mut(performance)?.set_layout(plan, areas);
         }
         self.inventory_mut(performance)?.set_performance(offer);
         self.enqueue_webhook_event(SellerEvent::Amended(performance))?;
@@ -374,8 +377,13 @@ fn distinct_seats(inventory: &Inventory, seats: &[SeatIndex]) -> Result<Vec<Seat
 }
 
 /// Rejects a new layout that would remove or change a taken seat or an occupied area. A seat is unchanged if
-/// its index, section name, row label and seat label all match.
-fn check_taken_seats_kept(inventory: &Inventory, before: &Layout, after: &Layout) -> Result<(), Refusal> {
+/// its index, section name, row label and seat label all match. `areas` are the counts in the new layout.
+fn check_taken_seats_kept(
+    inventory: &Inventory,
+    before: &Layout,
+    after: &Layout,
+    areas: &[AreaCount],
+) -> Result<(), Refusal> {
     let (names_before, names_after) = (seat_names(before), seat_names(after));
     let name_of = |names: &[_], seat: SeatIndex| names.get(seat as usize).copied();
     let lost: Vec<SeatIndex> = inventory
@@ -391,7 +399,7 @@ fn check_taken_seats_kept(inventory: &Inventory, before: &Layout, after: &Layout
         inventory.area_counts().iter().enumerate().filter(|(_index, count)| count.taken() > 0)
     {
         let same = after.areas.get(index).filter(|area| area.name == before.areas[index].name);
-        if same.is_none_or(|area| area.capacity < count.taken()) {
+        if same.is_none() || areas[index].capacity < count.taken() {
             let (name, taken) = (&before.areas[index].name, count.taken());
             return Err(Refusal::Invalid(format!("{taken} places of the area {name:?} are in use")));
         }

@@ -181,7 +181,7 @@ impl LedgerEntry<'_> {
             Some(_) => Vec::new(),
             None => seats.to_vec(),
         };
-        if !self.inventory(performance)?.are_free(&missing) {
+        if !self.inventory(performance)?.are_unsold(&missing) {
             return Err(Refusal::Invalid("the seats are no longer free".to_owned()).into());
         }
         Ok(hold)

@@ -120,7 +120,7 @@ impl LedgerEntry<'_> {
     fn book_without_payment(&mut self, order: &mut Order, payment: &PaymentStatus) -> Result<(), ApplyError> {
         let places: Vec<PricedSeat> = order.tickets.iter().map(|ticket| ticket.place).collect();
         let inventory = self.inventory(order.performance)?;
-        if inventory.offer.status == PerformanceStatus::Scheduled && inventory.are_free(&places) {
+        if inventory.offer.status == PerformanceStatus::Scheduled && inventory.are_unsold(&places) {
             self.inventory_mut(order.performance)?.transition_seats(
                 without_prices(&places),
                 FREE_SEAT,

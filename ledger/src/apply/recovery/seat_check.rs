@@ -58,7 +58,7 @@ impl LedgerEntry<'_> {
             }
         }
         let inventory = self.inventory(performance)?;
-        if !inventory.are_free(&needed) {
+        if !inventory.are_unsold(&needed) {
             return Ok(Some(shortage(inventory, &needed)));
         }
         check.needed.insert(performance, needed);
@@ -118,7 +118,7 @@ fn shortage(inventory: &Inventory, places: &[PricedSeat]) -> Refusal {
         SeatOrArea::Seat(_) => None,
     });
     match area.filter(|area| seats.is_empty() && usize::from(*area) < inventory.area_counts().len()) {
-        Some(area) => Refusal::AreaFull { area, free: inventory.area_capacity_left(area) },
+        Some(area) => Refusal::AreaFull { area, free: inventory.area_counts()[usize::from(area)].unsold() },
         None => Refusal::SeatsTaken { seats },
     }
 }
