@@ -69,6 +69,11 @@ pub struct BasketHold {
     pub secret: Secret,
     /// Keys of questions with their answers. They take precedence over those of the basket.
     pub answers: Vec<(String, String)>,
+    /// The [attendees](crate::attendees) in the order of the tickets. Without any, a hold of a package takes those of
+    /// another hold in its set.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub names: Vec<String>,
 }
 
 /// The orders that a [`BasketOrder`] placed.
@@ -145,19 +150,27 @@ impl BasketOrder {
     #[must_use]
     pub fn into_placement(self) -> Option<OrderPlacement> {
         let Self { holds, buyer, mut payment, campaign, cards: _, expected_rest: _, extension } = self;
-        let [BasketHold { hold, secret, answers }] = <[BasketHold; 1]>::try_from(holds).ok()?;
+        let [BasketHold { hold, secret, answers, names }] = <[BasketHold; 1]>::try_from(holds).ok()?;
         if let Some(checkout) = &mut payment.checkout {
             checkout.answers.splice(0..0, answers);
         }
-        Some(OrderPlacement { seats: OrderSeats::Held { hold, secret }, buyer, payment, campaign, extension })
+        Some(OrderPlacement {
+            seats: OrderSeats::Held { hold, secret },
+            buyer,
+            payment,
+            campaign,
+            extension,
+            names,
+        })
     }
 }
 
 impl From<OrderPlacement> for BasketOrder {
     /// Returns a basket of one hold. It is empty if the seats are not held yet.
     fn from(placement: OrderPlacement) -> Self {
-        let OrderPlacement { seats, buyer, payment, campaign, extension } = placement;
-        let holds = seats.hold().map(|hold| BasketHold::new(hold, seats.secret())).into_iter().collect();
+        let OrderPlacement { seats, buyer, payment, campaign, extension, names } = placement;
+        let entry = seats.hold().map(|hold| BasketHold { names, ..BasketHold::new(hold, seats.secret()) });
+        let holds = entry.into_iter().collect();
         Self { holds, buyer, payment, campaign, cards: Vec::new(), expected_rest: None, extension }
     }
 }
@@ -171,10 +184,10 @@ impl PlacedBasket {
 }
 
 impl BasketHold {
-    /// Creates an entry without answers of its own.
+    /// Creates an entry without names or answers of its own.
     #[must_use]
     pub const fn new(hold: HoldId, secret: Secret) -> Self {
-        Self { hold, secret, answers: Vec::new() }
+        Self { hold, secret, answers: Vec::new(), names: Vec::new() }
     }
 }
 

@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use crate::accounting::SellerClosing;
 use crate::answers::AnswerCorrection;
+use crate::attendees::{NameChange, NamingRefusal};
 use crate::bank_transfer::BankPayment;
 use crate::basket::{BasketOrder, BasketRefusal, PlacedBasket};
 use crate::campaigns::Campaign;
@@ -84,6 +85,9 @@ pub enum ExtendedCommand {
     /// Changes some of an order's answers to the checkout questions. Idempotent.
     #[stored(since = 17)]
     CorrectAnswers(Box<AnswerCorrection>),
+    /// Changes the names on all listed tickets or none. Idempotent.
+    #[stored(since = 22)]
+    NameTickets(Box<NameChange>),
     /// Starts or cancels the transfer of all listed tickets or none. The order's history names the acting account.
     #[stored(since = 21)]
     TransferTickets(Box<StaffTransfer>),
@@ -297,6 +301,7 @@ impl ExtendedCommand {
             Self::LimitQuantities { performance, .. } => Some(performance.partition()),
             Self::SetCapacity(change) => Some(change.performance.partition()),
             Self::CorrectAnswers(correction) => Some(correction.order.partition()),
+            Self::NameTickets(change) => Some(change.venue),
             Self::MoveSubscriber(request) => Some(request.order.partition()),
             Self::TransferTickets(transfer) => Some(transfer.order.partition()),
             Self::WithCampaign { command, .. } | Self::WithContact { command, .. } => command.partition(),
@@ -337,6 +342,7 @@ impl ExtendedCommand {
             | Self::RecoverBranchSales(_)
             | Self::ReportOpenCards { .. }
             | Self::CorrectAnswers(_)
+            | Self::NameTickets(_)
             | Self::TransferTickets(_)
             | Self::MoveSubscriber(_)
             | Self::RecordPayment(_)
@@ -376,6 +382,7 @@ impl ExtendedCommand {
     pub fn erasure_to_repeat(&self) -> Option<Self> {
         match self {
             Self::Package(command) => matches!(command.action, PackageAction::Erase(_)).then(|| self.clone()),
+            Self::NameTickets(change) => change.erasures().map(Box::new).map(Self::NameTickets),
             Self::WithCreator { .. }
             | Self::Order(_)
             | Self::WithCampaign { .. }
@@ -540,6 +547,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 21)]
     Contact(InvalidContact),
+    /// See [`NamingRefusal`].
+    #[error(transparent)]
+    #[stored(since = 22)]
+    Naming(NamingRefusal),
     /// The orders that [`MergeStep::CheckOrders`] found unadoptable, usually because their seats are taken.
     #[error("some orders of the purchase cannot be adopted")]
     #[stored(since = 21)]

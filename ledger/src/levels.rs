@@ -210,6 +210,9 @@ pub const SHARED_RECOVERY: Level = Level(21);
 /// From this feature level on, a performance can have its own [capacity and withheld tickets](crate::capacity).
 pub const OWN_CAPACITY: Level = Level(22);
 
+/// From this feature level on, tickets can have [attendees](crate::attendees), and an event can forbid transfers.
+pub const NAMED_TICKETS: Level = Level(22);
+
 /// A venue can be assigned to a box office, and moves there and back as the box office opens and closes. A cutover drops the
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);

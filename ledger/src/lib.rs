@@ -57,6 +57,7 @@
 pub mod accounting;
 pub mod answers;
 mod apply;
+pub mod attendees;
 pub mod audit;
 pub mod bank_transfer;
 pub mod basket;

@@ -6,6 +6,7 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::attendees::Attendees;
 use crate::commerce::PurchaseCancellation;
 use crate::contact::ContactDetails;
 use crate::error::FatalError;
@@ -40,6 +41,11 @@ pub struct OrderExtension {
     #[stored(since = 21)]
     #[serde(default)]
     pub(crate) moved_seats: Option<MovedSeats>,
+    /// The names on the tickets. They belong to single tickets, so checkout, erasure, exchange and adoption each have
+    /// their own step for them.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub attendees: Attendees,
 }
 
 impl OrderExtension {
@@ -52,6 +58,7 @@ impl OrderExtension {
         is_subscription_ended: false,
         contact: ContactDetails::EMPTY,
         moved_seats: None,
+        attendees: Attendees::NONE,
     };
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -68,6 +75,7 @@ impl OrderExtension {
             is_subscription_ended: _,
             contact: _,
             moved_seats: _,
+            attendees: _,
         } = input;
         Self {
             taken_by: self.taken_by.or(taken_by),
@@ -87,6 +95,7 @@ impl OrderExtension {
             is_subscription_ended: _,
             contact,
             moved_seats: _,
+            attendees: _,
         } = self;
         clear(card_message, true);
         clear(&mut contact.note.text, true);
@@ -108,6 +117,7 @@ impl OrderExtension {
             is_subscription_ended: _,
             contact,
             moved_seats: _,
+            attendees: _,
         } = self;
         Self { taken_by, package, contact, ..Self::default() }
     }
@@ -123,6 +133,7 @@ impl OrderExtension {
             is_subscription_ended,
             contact: _,
             moved_seats,
+            attendees: _,
         } = self;
         Self { taken_by, package, is_subscription_ended, moved_seats, ..Self::default() }
     }

@@ -7,6 +7,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::answers::AnswerChange;
+use crate::attendees::Attendees;
 use crate::bank_transfer::{PaymentEvent, PaymentEvents};
 use crate::campaigns::Campaign;
 use crate::cards::Card;
@@ -60,6 +61,10 @@ pub struct OrderRows {
     #[stored(since = 21)]
     #[serde(default)]
     pub(crate) contact: ContactDetails,
+    /// Apart from `extension` for the same reason.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub(crate) attendees: Attendees,
 }
 
 impl Reader<'_> {
@@ -79,6 +84,7 @@ impl Reader<'_> {
             cards: cards.filter(|card| card.order == Some(id)).collect(),
             answer_changes,
             contact: extension.contact.clone(),
+            attendees: extension.attendees.clone(),
             extension: extension.for_adoption(),
             campaign: self.order_campaign(id)?.map(Campaign::without_details),
             returned_uses: returned.tickets,

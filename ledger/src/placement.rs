@@ -27,6 +27,10 @@ pub struct OrderPlacement {
     pub campaign: Option<Box<Campaign>>,
     /// Further data to store with the order. Ignored for an exchange.
     pub extension: OrderExtension,
+    /// The [attendees](crate::attendees) in the order of the tickets. Ignored for an exchange.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub names: Vec<String>,
 }
 
 /// The source of an order's seats.
@@ -55,14 +59,21 @@ impl OrderPlacement {
     /// Creates a placement without optional data.
     #[must_use]
     pub fn new(seats: OrderSeats, buyer: Buyer, payment: PaymentChoice) -> Self {
-        Self { seats, buyer, payment, campaign: None, extension: OrderExtension::default() }
+        Self {
+            seats,
+            buyer,
+            payment,
+            campaign: None,
+            extension: OrderExtension::default(),
+            names: Vec::new(),
+        }
     }
 
     /// Returns the command for a group at `level`, or `None` if [`into_base_command`](Self::into_base_command) carries
     /// everything that the group can store.
     #[must_use]
     pub fn extended_command(&self, level: Level) -> Option<ExtendedCommand> {
-        let Self { seats: _seats, buyer: _buyer, payment: _payment, campaign, extension } = self;
+        let Self { seats: _seats, buyer: _buyer, payment: _payment, campaign, extension, names } = self;
         if level < levels::ORDER_EXTENSIONS {
             let campaign = campaign.clone()?;
             return Some(ExtendedCommand::WithCampaign {
@@ -70,13 +81,14 @@ impl OrderPlacement {
                 campaign,
             });
         }
-        (campaign.is_some() || !extension.is_empty()).then(|| ExtendedCommand::Order(Box::new(self.clone())))
+        (campaign.is_some() || !extension.is_empty() || !names.is_empty())
+            .then(|| ExtendedCommand::Order(Box::new(self.clone())))
     }
 
     /// Encodes the seats, the buyer and the payment as a [`Command`].
     #[must_use]
     pub fn into_base_command(self) -> Command {
-        let Self { seats, buyer, payment, campaign: _, extension: _ } = self;
+        let Self { seats, buyer, payment, campaign: _, extension: _, names: _ } = self;
         match seats {
             OrderSeats::Held { hold, secret } => {
                 Command::PlaceOrder(OrderRequest { hold, secret, buyer, payment })

@@ -206,12 +206,14 @@ impl SourceRow {
             Self::Order(order) => Some((order.performance, Some(order.event))),
             Self::SalesTotals(performance, _) => Some((*performance, None)),
             Self::Campaign(row) => Some((row.performance, Some(row.event))),
+            Self::OrderExtension(_, extension) => {
+                (!extension.attendees.is_empty()).then_some((extension.attendees.performance, None))
+            }
             Self::DoorRules { .. }
             | Self::LimitedCode { .. }
             | Self::Performance { .. }
             | Self::OldBarcode(_)
             | Self::Reservation(_)
-            | Self::OrderExtension(..)
             | Self::Renewal(_)
             | Self::DoorNote(..)
             | Self::Scans { .. }

@@ -589,6 +589,7 @@ impl LedgerEntry<'_> {
             ExtendedCommand::TradeAtTill(request) => self.trade_at_till(request),
             ExtendedCommand::SettleAtTill(settlement) => self.settle_at_till(settlement).map(from_base),
             ExtendedCommand::CorrectAnswers(correction) => self.correct_answers(correction),
+            ExtendedCommand::NameTickets(change) => self.name_tickets(change).map(from_base),
             ExtendedCommand::MoveSubscriber(request) => self.move_subscriber(request).map(from_base),
             ExtendedCommand::TransferTickets(transfer) => self.transfer_for_holder(transfer).map(from_base),
             ExtendedCommand::Invoice(request) => self.request_invoice(request),

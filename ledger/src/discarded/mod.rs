@@ -135,7 +135,7 @@ pub enum Difference {
     /// The archive's later log is unreadable or ends early, so the venue's changes are unknown.
     #[stored(since = 15)]
     UnreadableLog,
-    /// Staff corrected the buyer's contact details.
+    /// The buyer's contact details or the names on the tickets were changed.
     #[stored(since = 21)]
     Contact,
     /// A card has another code, balance, block or expiry. This cannot be adopted.

@@ -180,6 +180,11 @@ impl Reader<'_> {
             {
                 differences.insert(Difference::Contact);
             }
+            if stored.as_ref().is_some_and(|stored| stored.buyer.is_customer(&order.buyer.email))
+                && discarded.rows.attendees.changed_at_ms > self.attendees(order.id)?.changed_at_ms
+            {
+                differences.insert(Difference::Contact);
+            }
             for (ticket, scans) in &discarded.scans {
                 let known: TicketAttendance =
                     self.read_office_record(order.performance.0, ticket.0)?.unwrap_or_default();

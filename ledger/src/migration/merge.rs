@@ -10,6 +10,7 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::OrderImport;
+use crate::attendees::Attendees;
 use crate::command::SeatOrArea;
 use crate::commerce::Purchase;
 use crate::contact::ContactDetails;
@@ -96,6 +97,9 @@ pub struct RemainingRecords {
     #[stored(since = 21)]
     #[serde(default)]
     pub(crate) contact: ContactDetails,
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub(crate) attendees: Attendees,
 }
 
 impl SeatClaim {
@@ -186,12 +190,14 @@ impl Reader<'_> {
     pub fn remaining_records(&self, order: &Order) -> Result<RemainingRecords, FatalError> {
         let erasures =
             self.read_office_record::<DeferredErasures>(order.performance.office().0, order.id.0)?;
+        let extension = self.order_extension(order.id)?;
         Ok(RemainingRecords {
             order: order.clone(),
             scans: self.ticket_scans(order)?,
             note: self.note_or_default(order)?,
             erasures: erasures.unwrap_or_default().0,
-            contact: self.order_extension(order.id)?.contact,
+            contact: extension.contact,
+            attendees: extension.attendees,
         })
     }
 }

@@ -75,6 +75,8 @@ impl LedgerEntry<'_> {
             // A customer who adds an e-mail address stays the same person.
             if is_handed_over && (!order.buyer.email.is_empty() || order.buyer.name != buyer.name) {
                 self.clear_contact(order.id)?;
+                let is_own = |index: usize| order.tickets.get(index).is_some_and(|own| own.gift.is_none());
+                self.remove_names(&order, &|index, _name| is_own(index))?;
             }
             self.rotate_card_codes(&order, by.map_or(Initiator::Buyer, Initiator::Account))?;
             // Staff may be handing the order to another person. Buyers only correct their own e-mail address.

@@ -3,6 +3,7 @@
 mod account_linking;
 mod answers;
 mod attendance_confirmations;
+pub(super) mod attendees;
 mod buyer_changes;
 mod exchanges;
 mod follow_up;

@@ -81,6 +81,7 @@ impl LedgerEntry<'_> {
         let ticket = &mut order.tickets[index];
         ticket.offered = None;
         ticket.gift = gift;
+        self.remove_names(&order, &|named, _name| named == index)?;
         self.note_erased(Erased::TicketHolder);
         let actor = holder_of(&order, index);
         self.record_transfer_step(order, &[index], OrderAction::TransferAccepted, actor)

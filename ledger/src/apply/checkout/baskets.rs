@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::order_checks::{CheckedOrder, ProposedOrder};
 use super::orders::{check_account, check_buyer};
+use crate::apply::after_sales::attendees::check_name_count;
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::basket::{
     BasketHold, BasketOrder, BasketRefusal, JoinedHold, MAX_HOLD_MS, MAX_HOLDS, MAX_TICKETS, PlacedBasket,
@@ -19,6 +20,7 @@ use crate::ids::{HoldId, OfficeId};
 use crate::money::Money;
 use crate::office::rows::OfficeRows;
 use crate::order::{Order, OrderStatus};
+use crate::packages::PackageHold;
 use crate::refusal::Refusal;
 use crate::terms::Terms;
 
@@ -73,6 +75,8 @@ impl LedgerEntry<'_> {
         self.check_whole_links(holds.iter().map(|(id, hold)| (*id, hold)))?;
         let link = self.load_payment_link(holds[0].0, &holds[0].1)?;
         let sets = self.check_complete_sets(&holds)?;
+        let names: Vec<_> =
+            request.holds.iter().map(|entry| names_for(entry, &request.holds, &sets)).collect();
         let mut terms = Vec::with_capacity(holds.len());
         for (_id, hold) in &holds {
             terms.push(self.inventory(hold.performance)?.offer.terms.clone());
@@ -123,6 +127,9 @@ impl LedgerEntry<'_> {
         }
         let first_order = ids[0];
         ids[..=payer].rotate_left(1);
+        for (id, names) in ids.iter().zip(names) {
+            self.name_new_order(*id, names)?;
+        }
         Ok(Ok(ExtendedOutcome::BasketOrdered(PlacedBasket { first_order, orders: ids, status, total })))
     }
 
@@ -277,6 +284,7 @@ impl LedgerEntry<'_> {
     ) -> Result<CheckedOrder, ApplyError> {
         let performance = hold.performance;
         self.check_orderable(performance)?;
+        check_name_count(&entry.names, hold.places.len())?;
         let mut form = request.payment.checkout.clone();
         if form.is_some() || !entry.answers.is_empty() {
             let questions = &self.inventory(performance)?.offer.terms.rules().questions;
@@ -305,6 +313,15 @@ impl From<BasketRefusal> for ApplyError {
     fn from(refusal: BasketRefusal) -> Self {
         Self::Extended(ExtendedRefusal::Basket(refusal))
     }
+}
+
+/// Returns the attendees of a hold. One name covers all performances of a package.
+fn names_for<'r>(entry: &'r BasketHold, all: &'r [BasketHold], sets: &[PackageHold]) -> &'r [String] {
+    let contains = |set: &PackageHold, id: HoldId| set.holds.iter().any(|(_performance, hold)| *hold == id);
+    let set = sets.iter().find(|set| entry.names.is_empty() && contains(set, entry.hold));
+    let named =
+        set.and_then(|set| all.iter().find(|other| !other.names.is_empty() && contains(set, other.hold)));
+    &named.unwrap_or(entry).names
 }
 
 /// Names the hold in a refusal that a single order can get too.

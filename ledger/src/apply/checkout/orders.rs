@@ -1,6 +1,7 @@
 //! Placing orders and completing their outbox tasks.
 
 use super::order_checks::{CheckedOrder, ProposedOrder};
+use crate::apply::after_sales::attendees::check_name_count;
 use crate::apply::gift_cards::checkout::HoldCards;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::state_updates::{booked_by, held_by, without_prices};
@@ -58,7 +59,8 @@ impl LedgerEntry<'_> {
         }
         self.check_whole_links([(id, &hold)].into_iter())?;
         let link = self.load_payment_link(id, &hold)?;
-        let OrderPlacement { buyer, payment, .. } = request;
+        let OrderPlacement { buyer, payment, names, .. } = request;
+        check_name_count(names, hold.places.len())?;
         let proposed = ProposedOrder {
             performance: hold.performance,
             pricing: hold.pricing.as_deref(),
@@ -76,6 +78,7 @@ impl LedgerEntry<'_> {
         let outcome = self.make_order_with(cards, (id, hold), &more_customers, buyer, payment, details)?;
         if let Outcome::Ordered { order, .. } = outcome {
             self.store_optional_data(order, request.campaign.as_deref(), &request.extension)?;
+            self.name_new_order(order, names)?;
         }
         if let (Some(link), Outcome::Ordered { order, .. }) = (link, &outcome) {
             self.start_link_payment([(id, *order)], &link)?;
@@ -89,11 +92,12 @@ impl LedgerEntry<'_> {
         request: &HoldRequest,
         pass: Option<&RoomPass>,
     ) -> CommandResult {
-        let OrderPlacement { buyer, payment, .. } = placement;
+        let OrderPlacement { buyer, payment, names, .. } = placement;
         check_buyer(buyer)?;
         check_account(payment)?;
         let mut granted = self.validate_hold(request)?;
         let owner_holds = self.check_pass(request.performance, pass, &mut granted)?;
+        check_name_count(names, granted.places.len())?;
         let pricing = granted.pricing.as_deref();
         let total = quote(&granted.places).total + pricing.map_or(0, Pricing::extras);
         let proposed = ProposedOrder {
@@ -114,6 +118,7 @@ impl LedgerEntry<'_> {
         let outcome = self.make_order(id, hold, &more_customers, buyer, payment, details)?;
         if let Outcome::Ordered { order, .. } = outcome {
             self.store_optional_data(order, placement.campaign.as_deref(), &placement.extension)?;
+            self.name_new_order(order, names)?;
         }
         Ok(outcome)
     }

@@ -30,6 +30,7 @@ impl LedgerEntry<'_> {
         let Some(replaced) = replaced else { return Ok(OrderNotice::Booked) };
         let old = self.load_linked_order(replaced)?;
         self.inherit_door_note(&old, order)?;
+        self.inherit_names(order)?;
         self.inherit_confirmations(&old, order)?;
         Ok(OrderNotice::Exchanged)
     }

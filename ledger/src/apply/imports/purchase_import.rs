@@ -80,6 +80,7 @@ impl LedgerEntry<'_> {
         }
         self.save_extension(order.id, &extension)?;
         self.adopt_contact(order, buyer, &rows.contact)?;
+        self.adopt_names(order, buyer, &rows.attendees)?;
         if let Some(campaign) = &rows.campaign {
             self.record_campaign(order, campaign)?;
             self.update_campaign_sales(order)?;

@@ -6,6 +6,7 @@ use super::erased_tables::Erased;
 use crate::apply::after_sales::history::Cause;
 use crate::apply::holds::ticket_limits::counted_tickets;
 use crate::apply::{CommandResult, LedgerEntry};
+use crate::attendees::Attendees;
 use crate::change::{Change, OutboxTask};
 use crate::command::Outcome;
 use crate::contact::ContactDetails;
@@ -107,8 +108,13 @@ impl LedgerEntry<'_> {
     /// Makes retention visit an order again that has personal data although the cursor has passed it, for example
     /// after a buyer change or a branch's late report.
     pub(in crate::apply) fn rewind_retention_cursor(&mut self, order: &Order) -> Result<(), FatalError> {
+        if order.people().any(has_name_or_email) { self.rewind_retention_to(order) } else { Ok(()) }
+    }
+
+    /// Like [`rewind_retention_cursor`](Self::rewind_retention_cursor), for personal data beside the order.
+    pub(in crate::apply) fn rewind_retention_to(&mut self, order: &Order) -> Result<(), FatalError> {
         let is_recent = order.id.millis().saturating_add(RETENTION_MIN_MS) > self.at.now_ms;
-        if self.level < levels::ERASURE || is_recent || !order.people().any(has_name_or_email) {
+        if self.level < levels::ERASURE || is_recent {
             return Ok(());
         }
         let cursor = self.tables.offices.one::<RetentionCursor>(order.performance.0, 0)?;
@@ -415,6 +421,7 @@ impl LedgerEntry<'_> {
             self.tables.offices.put_record(order.performance.office().0, order.id.0, &row)?;
         }
         self.erase_card_reasons(order, clear)?;
+        self.erase_names(order, erased, erases_buyer)?;
         let mut extension = self.load_extension(order.id)?;
         extension.erase(clear, erases_buyer);
         self.save_extension(order.id, &extension)?;
@@ -539,6 +546,7 @@ fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer
     order.refunds.iter_mut().for_each(|refund| refund.reason.clear());
     note.iter_mut().for_each(|note| note.text.clear());
     rows.contact.note.text.clear();
+    rows.attendees = Attendees::default();
 }
 
 /// Removes the holder of a transferred ticket. Returns `false` if there is none, or if the ticket has another holder

@@ -151,6 +151,7 @@ impl LedgerEntry<'_> {
             self.adopt_door_records(adoption.discarded)?;
             if let Some(stored) = tables::read_order(&*self.tables.orders, order.id)? {
                 self.adopt_contact(&stored, &order.buyer, &rows.contact)?;
+                self.adopt_names(&stored, &order.buyer, &rows.attendees)?;
             }
             if adoption.is_refunded {
                 self.refund_seatless_order(order.id)?;

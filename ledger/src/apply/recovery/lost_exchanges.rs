@@ -165,6 +165,7 @@ impl LedgerEntry<'_> {
                 .with_inherited_reductions(reductions);
             self.commit(&mut order, plan, SeatRelease::Checked { frees_used: false }, &cause)?;
             self.inherit_door_note(&old, &order)?;
+            self.inherit_names(&order)?;
         } else {
             order.status = OrderStatus::Unfulfilled;
             order.tickets.iter_mut().for_each(|ticket| ticket.status = TicketStatus::Cancelled);

@@ -1,6 +1,7 @@
 //! The records that a venue stores beside an order: scans, door notes and the order's purchase.
 
 use marquee_ledger::answers::AnswerChange;
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState, PurchaseView};
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::packages::PackageSale;
@@ -73,6 +74,9 @@ pub struct OrderRecords {
     /// The due date on the order's invoice, if that is issued and unpaid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invoice_due_at_ms: Option<u64>,
+    /// The names on the tickets.
+    #[serde(default, skip_serializing_if = "Attendees::is_empty")]
+    pub attendees: Attendees,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -101,6 +105,7 @@ impl OrderRecords {
             answer_changes: ledger.answer_changes(order.id)?,
             package: extension.package,
             card_message: extension.card_message,
+            attendees: extension.attendees,
             invoice_due_at_ms: invoice.and_then(|invoice| invoice.payment.due_at_ms),
             state: PurchaseView::new(order, level, || ledger.purchase_state(order.id))?.state().cloned(),
             purchase: purchase.map(|PurchaseRecord { id, orders, payments }| WirePurchase {

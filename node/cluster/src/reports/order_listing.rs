@@ -106,7 +106,8 @@ impl<'l> Matcher<'l> {
         if self.referenced.contains(&recency(order.placed_at_ms, order.id)) {
             return Ok(Some(vec![REFERENCE]));
         }
-        Ok(match self.names.as_ref().and_then(|search| best_match(search, order)) {
+        let named = self.names.as_ref().map(|search| best_match(search, ledger, order)).transpose()?;
+        Ok(match named.flatten() {
             Some(NameMatch::Phrase(term)) => Some([&[PHRASE], &term[..]].concat()),
             Some(NameMatch::Scattered) => Some(vec![SCATTERED]),
             None if !self.is_scanning => None,
@@ -116,8 +117,9 @@ impl<'l> Matcher<'l> {
     }
 }
 
-fn best_match(search: &NameSearch, order: &Order) -> Option<NameMatch> {
-    Person::all_of(order).iter().filter_map(|person| search.check(person)).min()
+fn best_match(search: &NameSearch, ledger: &Reader<'_>, order: &Order) -> Result<Option<NameMatch>, Failure> {
+    let people = Person::with_attendees(order, &ledger.attendees(order.id)?);
+    Ok(people.iter().filter_map(|person| search.check(person)).min())
 }
 
 /// A page that is being filled. Candidates are offered in the order of their positions.

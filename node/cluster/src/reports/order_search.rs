@@ -235,7 +235,7 @@ impl SeatLabelCache {
                 text.push_str(name.map_or("", String::as_str));
             }
         }
-        Ok(words.matches_people(text, &Person::all_of(order)))
+        Ok(words.matches_people(text, &Person::with_attendees(order, &ledger.attendees(order.id)?)))
     }
 
     fn labels_for(

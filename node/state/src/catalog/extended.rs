@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::command::{Actor, Command, Outcome, Refusal};
 use super::part::Catalog;
 use super::publication::PreviewKey;
-use super::terms::{ListChoice, RecordExtension, TermsLayer};
+use super::terms::{ListChoice, RecordExtension, TermsLayer, TicketPolicy};
 use crate::part::Part as _;
 use crate::partition::Partition;
 
@@ -75,15 +75,25 @@ pub enum ExtendedCommand {
         /// A note for each event, in the command's order. An empty one removes the note.
         notes: Vec<String>,
     },
+    /// Like [`WithVisitorNotes`](Self::WithVisitorNotes), and replaces the events' ticket policies too.
+    #[stored(since = 22, fields = 3)]
+    WithTicketPolicies {
+        /// The command that creates or updates the events.
+        command: Box<Command>,
+        /// A note for each event, or none to keep the stored notes.
+        notes: Vec<String>,
+        /// A policy for each event, in the command's order.
+        policies: Vec<TicketPolicy>,
+    },
 }
 
 impl ExtendedCommand {
     pub(crate) fn partition(&self) -> Partition {
         match self {
             Self::SetEventTerms { .. } | Self::CreatePlaceholderEvent { .. } => Partition::Venue(0),
-            Self::WithTerms { command, .. } | Self::WithVisitorNotes { command, .. } => {
-                Catalog::partition(command)
-            }
+            Self::WithTerms { command, .. }
+            | Self::WithVisitorNotes { command, .. }
+            | Self::WithTicketPolicies { command, .. } => Catalog::partition(command),
             Self::SaveCardProduct { venue, .. } | Self::ContinueVenueUpdate { venue } => {
                 Partition::Venue(venue.partition())
             }
@@ -95,6 +105,7 @@ impl ExtendedCommand {
             Self::SetEventTerms { .. }
             | Self::SaveCardProduct { .. }
             | Self::WithTerms { .. }
+            | Self::WithTicketPolicies { .. }
             | Self::WithVisitorNotes { .. } => false,
             Self::ContinueVenueUpdate { .. } | Self::CreatePlaceholderEvent { .. } => true,
         }

@@ -174,7 +174,12 @@ impl Catalog {
             }
             ExtendedCommand::WithVisitorNotes { command, notes } => {
                 self.run(entry, command.by, command.action.partition(), changes, &|step| {
-                    step.apply_with_visitor_notes(&command.action, notes)
+                    step.apply_to_events(&command.action, notes, &[])
+                })
+            }
+            ExtendedCommand::WithTicketPolicies { command, notes, policies } => {
+                self.run(entry, command.by, command.action.partition(), changes, &|step| {
+                    step.apply_to_events(&command.action, notes, policies)
                 })
             }
             ExtendedCommand::SaveCardProduct { by, venue, id, product } => {

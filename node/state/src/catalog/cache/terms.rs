@@ -7,7 +7,7 @@ use marquee_ledger::{EventId, OrganizationId, PerformanceId, PriceListId};
 
 use super::CatalogIndex;
 use crate::catalog::entity::Performance;
-use crate::catalog::terms::{PartialTerms, RecordExtension, TermsLayer, TermsScope};
+use crate::catalog::terms::{PartialTerms, RecordExtension, TermsLayer, TermsScope, TicketPolicy};
 
 impl CatalogIndex {
     /// Looks up one of an organization's layers.
@@ -36,6 +36,12 @@ impl CatalogIndex {
     #[must_use]
     pub fn visitor_note(&self, id: EventId) -> Option<&str> {
         self.extensions.get(&id.0)?.visitor_note.as_deref()
+    }
+
+    /// Returns an event's rules for names and transfers, or the defaults for an unknown event.
+    #[must_use]
+    pub fn ticket_policy(&self, id: EventId) -> TicketPolicy {
+        self.extensions.get(&id.0).map(|extension| extension.ticket_policy).unwrap_or_default()
     }
 
     /// Returns a performance's extension, which is empty for an unknown performance.

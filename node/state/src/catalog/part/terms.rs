@@ -6,7 +6,7 @@ use marquee_ledger::{EventId, PerformanceId};
 
 use super::{ApplyContext, ApplyError};
 use crate::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer, Refusal};
-use crate::catalog::terms::{RecordExtension, TermsLayer};
+use crate::catalog::terms::{RecordExtension, TermsLayer, TicketPolicy};
 
 impl ApplyContext<'_, '_> {
     pub(super) fn set_event_terms(
@@ -30,10 +30,12 @@ impl ApplyContext<'_, '_> {
         Ok(Outcome::Updated { version })
     }
 
-    pub(super) fn apply_with_visitor_notes(
+    /// Creates or updates events, and replaces the notes and policies that are listed for them.
+    pub(super) fn apply_to_events(
         &mut self,
         action: &Action,
         notes: &[String],
+        policies: &[TicketPolicy],
     ) -> Result<Outcome, ApplyError> {
         let outcome = self.apply(action)?;
         // No refusals past this point.
@@ -44,9 +46,14 @@ impl ApplyContext<'_, '_> {
         } else {
             Vec::new()
         };
-        for (id, note) in events.into_iter().zip(notes) {
+        for (nth, id) in events.into_iter().enumerate().take(notes.len().max(policies.len())) {
             let mut extension = self.tables.events.extension(id.0)?.unwrap_or_default();
-            extension.visitor_note = (!note.is_empty()).then(|| note.clone());
+            if let Some(note) = notes.get(nth) {
+                extension.visitor_note = (!note.is_empty()).then(|| note.clone());
+            }
+            if let Some(policy) = policies.get(nth) {
+                extension.ticket_policy = *policy;
+            }
             self.tables.events.put_extension(id.0, &extension)?;
         }
         Ok(outcome)

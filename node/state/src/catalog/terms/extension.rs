@@ -7,7 +7,7 @@ use marquee_ledger::pricing::QuantityLimits;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::{ListChoice, PartialTerms, TermsLayer};
+use super::{ListChoice, PartialTerms, TermsLayer, TicketPolicy};
 use crate::catalog::VenueUpdate;
 use crate::catalog::command::PerformanceOffer;
 use crate::catalog::entity::{Hall, Performance, PriceCategory};
@@ -41,6 +41,10 @@ pub struct RecordExtension {
     #[stored(since = 21)]
     #[serde(default)]
     pub visitor_note: Option<String>,
+    /// An event's rules for names and transfers.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub ticket_policy: TicketPolicy,
 }
 
 /// A performance's own input to the resolver.
@@ -65,6 +69,7 @@ impl RecordExtension {
             && self.card_product.is_none()
             && !self.is_hidden
             && self.visitor_note.is_none()
+            && self.ticket_policy.is_default()
             && self.limits.is_empty()
             && self.venue_update.is_none()
     }

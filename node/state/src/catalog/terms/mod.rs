@@ -20,6 +20,7 @@ mod partial;
 mod request;
 mod resolved;
 mod resolver;
+mod ticket_policy;
 
 pub use abroad::country_currency;
 pub use extension::{Inheritance, RecordExtension};
@@ -32,3 +33,4 @@ pub use partial::{PartialTerms, TermsPrice};
 pub use request::TermsRequest;
 pub use resolved::{ResolvedTerms, TermsSource};
 pub use resolver::Resolver;
+pub use ticket_policy::{NAME_DEADLINE_HOURS_MAX, TicketPolicy};

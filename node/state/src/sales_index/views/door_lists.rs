@@ -26,8 +26,8 @@ const WHOLE_VENUE: PerformanceId = PerformanceId(0);
 const TICKET_POSITION: usize = 16 + 8;
 
 impl SalesIndex {
-    /// Returns a value that changes with a performance's issued tickets, their orders, door notes and barcodes. Scans
-    /// do not change it. It is `None` while the index is incomplete.
+    /// Returns a value that changes with a performance's issued tickets, their orders, names, door notes and barcodes.
+    /// Scans do not change it. It is `None` while the index is incomplete.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt row.
@@ -79,8 +79,11 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order) {
     }
 }
 
-/// Adds the fields that series barcodes are derived from.
+/// Adds the attendees, and the fields that series barcodes are derived from.
 pub(super) fn add_extension(entries: &mut Entries, order: OrderId, extension: &OrderExtension) {
+    if !extension.attendees.is_empty() {
+        add(entries, order.partition(), extension.attendees.performance, &(order, &extension.attendees));
+    }
     let Some(sale) = extension.package.as_ref().filter(|sale| sale.is_series) else { return };
     if let Some((performance, _order)) = sale.orders.iter().find(|(_performance, listed)| *listed == order) {
         add(entries, order.partition(), *performance, &(order, sale.orders.first()));

@@ -123,10 +123,13 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             lookup::post_order(&mut entries, order);
             phones::post_answers(&mut entries, order);
         }
-        (SourceRow::OrderExtension(order, extension), _) => {
+        (SourceRow::OrderExtension(order, extension), sale) => {
             let phone = &extension.contact.phone.text;
             phones::post(&mut entries, View::OrderPhones, order.partition(), [order.0, 0], phone);
             door_lists::add_extension(&mut entries, *order, extension);
+            if let Some(sale) = sale {
+                terms::post_attendees(&mut entries, *order, &extension.attendees, sale.scope);
+            }
         }
         (SourceRow::Renewal(renewal), _) => names::post_renewal(&mut entries, renewal),
         (SourceRow::OldBarcode(old), _) => {

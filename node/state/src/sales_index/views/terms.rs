@@ -11,7 +11,8 @@
 //! | term, 0, [`Recency`], the person's number | performance, folded name, line feed, folded e-mail address |
 //! | term, 0, 0, a [customer's key](super::customers) | the customer's sums |
 
-use marquee_ledger::{FatalError, Order, PerformanceId};
+use marquee_ledger::attendees::Attendees;
+use marquee_ledger::{FatalError, Order, OrderId, PerformanceId};
 use marquee_search::fold::fold;
 
 use super::View;
@@ -27,12 +28,14 @@ const KEY_TAIL_BYTES: usize = size_of::<Recency>() + size_of::<u16>();
 const NAME_WORDS_MAX: usize = 64;
 /// Bounds the folded name, which each of its postings repeats. Folding can multiply a name's length.
 const NAME_BYTES_MAX: usize = 256;
+/// The number of the attendee of an order's first ticket. The people in the order itself have lower numbers.
+const FIRST_ATTENDEE: u16 = 0x8000;
 /// Replaces the venue in the key of an e-mail address. No venue has this number.
 pub(super) const ANY_VENUE: u32 = u32::MAX;
 /// Follows the term and its zero byte in the key of a customer's sums. The [`Recency`] of an order starts with 255.
 pub(super) const SUMS_MARKER: u8 = 0;
 
-/// A buyer, ticket holder, recipient of a transfer or addressee of a bill.
+/// A buyer, ticket holder, attendee, recipient of a transfer or addressee of a bill.
 #[derive(Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Person {
@@ -62,6 +65,14 @@ impl Person {
                 people.push(person);
             }
         }
+        people
+    }
+
+    /// Like [`all_of`](Self::all_of), followed by the order's attendees.
+    #[must_use]
+    pub fn with_attendees(order: &Order, attendees: &Attendees) -> Vec<Self> {
+        let mut people = Self::all_of(order);
+        people.extend(attendees.named().map(|(_index, name)| Self::new(name, "")));
         people
     }
 
@@ -229,6 +240,18 @@ pub(super) fn post_order(entries: &mut Entries, order: &Order, counterpart: Opti
         let email = (person.email.as_str(), Scope::new(ANY_VENUE, scope.seller));
         for (text, scope) in names.chain([email]).filter(|(text, _scope)| !text.is_empty()) {
             let value = person.encode(order.performance.0);
+            entries.post(View::Terms, scope, &[&term(text), &[0], &position, &number.to_be_bytes()], value);
+        }
+    }
+}
+
+pub(super) fn post_attendees(entries: &mut Entries, order: OrderId, attendees: &Attendees, scope: Scope) {
+    let position = recency(attendees.placed_at_ms, order);
+    for (index, name) in attendees.named() {
+        let person = Person::new(name, "");
+        let number = FIRST_ATTENDEE + u16::from(index);
+        for text in word_suffixes(&person.name) {
+            let value = person.encode(attendees.performance.0);
             entries.post(View::Terms, scope, &[&term(text), &[0], &position, &number.to_be_bytes()], value);
         }
     }
