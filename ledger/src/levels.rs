@@ -207,6 +207,9 @@ pub const OWED_PAYOUTS: Level = Level(21);
 /// seats count as free for their own order. Tills accept cards while online sales are paused.
 pub const SHARED_RECOVERY: Level = Level(21);
 
+/// From this feature level on, the discount on a package's ticket is measured against the current early-bird price.
+pub const PACKAGE_SAVINGS: Level = Level(22);
+
 /// From this feature level on, a performance can have its own [capacity and withheld tickets](crate::capacity).
 pub const OWN_CAPACITY: Level = Level(22);
 

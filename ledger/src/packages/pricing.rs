@@ -11,6 +11,7 @@ use crate::ids::{HallId, PerformanceId};
 use crate::office::counter_pricing::{PricedSale, at_configured_price};
 use crate::pricing::{Basket, SaleKind, split_price};
 use crate::refusal::Refusal;
+use crate::stock::Stock;
 use crate::tables::PerformanceRecord;
 use crate::terms::{PRICE_MAX, PerformanceStatus, Terms};
 
@@ -58,6 +59,15 @@ impl PackageDate {
     ) -> Self {
         let remains = now_ms < terms.starts_at_ms.min(terms.sales_end_ms());
         Self { performance, terms, remains, categories }
+    }
+
+    /// Drops the early-bird tiers that are sold out, because no single ticket has their price anymore.
+    pub(crate) fn with_stock(mut self, stock: Option<Stock>) -> Self {
+        if let Some(rules) = stock.and_then(|stock| stock.remaining().rules_with_room(self.terms.rules(), 1))
+        {
+            self.terms.rules = Some(rules.into());
+        }
+        self
     }
 
     /// Returns the performances that remain, earliest first.
@@ -185,8 +195,9 @@ impl Package {
         for ((date, _chosen), seats) in dates.iter().zip(all_seats) {
             let (mut places, shares): (Vec<_>, Vec<_>) =
                 seats.iter().map(|seat| (seat.single, seat.share)).unzip();
-            let pricing =
-                date.terms.price_list().price_shares(&self.definition.name, &mut places, &shares, basket)?;
+            let list = date.terms.price_list();
+            steps.lower_to_tier(&list, &mut places, basket.at_ms);
+            let pricing = list.price_shares(&self.definition.name, &mut places, &shares, basket)?;
             set.dates.push((date.performance, PricedSale { places, pricing: Some(Box::new(pricing)) }));
             set.shares.push(shares);
         }

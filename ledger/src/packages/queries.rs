@@ -252,7 +252,8 @@ impl Reader<'_> {
             if let Entry::Vacant(entry) = categories.entry(map) {
                 entry.insert(self.layout(map.0, map.1)?.map(|layout| layout.categories).unwrap_or_default());
             }
-            dates.push(PackageDate::new(*id, &record, categories[&map].clone(), now_ms));
+            let date = PackageDate::new(*id, &record, categories[&map].clone(), now_ms);
+            dates.push(date.with_stock(self.stock(*id)?));
         }
         Ok(dates)
     }

@@ -22,7 +22,16 @@ pub(crate) fn split_price(amount: i64, weights: &[i64], step: i64) -> Vec<i64> {
 }
 
 impl PriceList<'_> {
-    /// Discounts each seat from its configured price to its share. Tiers, codes and group discounts do not apply.
+    /// Lowers each seat's configured price to that of the tier at `at_ms`, so that a package's discount is what its buyer
+    /// really saves.
+    pub(crate) fn lower_to_tier(&self, seats: &mut [PricedSeat], at_ms: u64) {
+        let Some(tier) = self.tier_at(at_ms) else { return };
+        for seat in seats {
+            seat.price = self.reduce(seat.price, tier.reduction);
+        }
+    }
+
+    /// Discounts each seat from its single price to its share. No tier, code or group discount lowers a share.
     pub(crate) fn price_shares(
         &self,
         name: &str,

@@ -31,7 +31,7 @@ use crate::office::till::{Receipt, Till};
 use crate::office::till_tax::TaxShares;
 use crate::order::{Order, Refund, RefundId};
 use crate::packages::{Package, SetSeat};
-use crate::pricing::{CodeUse, Fee, FeePart, FeeSplit, OrderLine, Pricing, PricingRefusal};
+use crate::pricing::{CodeUse, Fee, FeePart, FeeSplit, OrderLine, PriceList, Pricing, PricingRefusal};
 use crate::promo_codes::PromoRefusal;
 use crate::purchase::TillPayment;
 use crate::refusal::Refusal;
@@ -176,6 +176,9 @@ steps! {
         other_payer(order: &Order) -> Option<OrderId> = None;
         order_fees(split: &FeeSplit, parts: &[FeePart<'_>]) -> Vec<Vec<OrderLine>> = split.highest_on_all_tickets(parts);
         weigh_choice(package: &Package, dates: &mut [Vec<SetSeat>]) = ();
+    }
+    below PACKAGE_SAVINGS {
+        lower_to_tier(list: &PriceList<'_>, seats: &mut [PricedSeat], at_ms: u64) = ();
     }
 }
 

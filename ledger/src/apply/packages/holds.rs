@@ -14,7 +14,7 @@ use crate::office::counter_pricing::PricedSale;
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
 use crate::packages::{PackageHold, PackageHoldRequest, PackageRefusal, PackageSale, Renewal};
-use crate::pricing::{Basket, Pricing, SaleKind};
+use crate::pricing::{Basket, PriceList, Pricing, SaleKind};
 use crate::promo_codes::PromoRefusal;
 use crate::refusal::Refusal;
 use crate::stock::Replaced;
@@ -113,7 +113,11 @@ impl LedgerEntry<'_> {
             ..Basket::default()
         };
         let available = self.available_quantities(hold.performance, Replaced::Hold(Some(id)))?;
+        let steps = self.steps;
         let list = self.inventory(hold.performance)?.offer.terms.price_list();
+        let open_tiers = available.rules_with_room(list.rules, 1);
+        let list = PriceList { rules: open_tiers.as_ref().unwrap_or(list.rules), ..list };
+        steps.lower_to_tier(&list, seats, basket.at_ms);
         let pricing = list.price_shares(&before.lines[0].name, seats, &set.shares, &basket)?;
         available.check_add_ons(&pricing.lines)?;
         Ok(Box::new(pricing))

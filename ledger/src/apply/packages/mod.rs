@@ -229,12 +229,9 @@ impl LedgerEntry<'_> {
         let mut dates = Vec::new();
         for id in performances {
             if let Some(inventory) = self.memory.inventory(&self.tables, *id, self.at.index)? {
-                dates.push(PackageDate::new(
-                    *id,
-                    &inventory.offer,
-                    inventory.plan.category_keys.clone(),
-                    self.at.now_ms,
-                ));
+                let categories = inventory.plan.category_keys.clone();
+                let date = PackageDate::new(*id, &inventory.offer, categories, self.at.now_ms);
+                dates.push(date.with_stock(self.load_stock(*id)?));
             }
         }
         Ok(dates)

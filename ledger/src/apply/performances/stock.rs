@@ -377,7 +377,10 @@ impl LedgerEntry<'_> {
     }
 
     /// Reads no table for a cached performance without limits.
-    fn load_stock(&mut self, performance: PerformanceId) -> Result<Option<Stock>, FatalError> {
+    pub(in crate::apply) fn load_stock(
+        &mut self,
+        performance: PerformanceId,
+    ) -> Result<Option<Stock>, FatalError> {
         if self.level < levels::QUANTITY_LIMITS
             || self.memory.cached_inventory(performance).is_some_and(|inventory| !inventory.has_stock)
         {

@@ -8,10 +8,10 @@ use marquee_ledger::command::{AreaRequest, BestAvailable, BuyerChange, Secret, S
 use marquee_ledger::exchange::ExchangeRequest;
 use marquee_ledger::office::door::Denial;
 use marquee_ledger::packages::{PackageAction, PackageDefinition, PackageKind, PackageRefusal};
-use marquee_ledger::pricing::{Donation, SalesRules};
+use marquee_ledger::pricing::{Donation, Reduction, SalesRules, Tier, TierEnd};
 use marquee_ledger::promo_codes::PromoRefusal;
 use marquee_ledger::terms::{HallOccupancy, Rescheduling, Terms};
-use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, Refusal};
+use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, Refusal, levels};
 
 use super::{CHOICE, DAY_MS, NEXT, SERIES, SHARES, definition, request, request_for, terms};
 use crate::baskets::{Shop, basket, performance, seat_request};
@@ -38,6 +38,25 @@ fn shares_survive_price_changes_and_a_late_joiner_pays_for_the_rest() {
         (4_167, 5_000, 1)
     );
     assert_eq!(shop.buy_set(SERIES, request(&[1], &[1])).total.amount, 4_167);
+}
+
+#[test]
+fn the_discount_is_measured_against_the_early_bird_price() {
+    // The first date costs 10.00, or 9.00 for early birds, and has a share of 8.33.
+    for (level, discount) in [(levels::ADDED_DATES, 167), (levels::PACKAGE_SAVINGS, 67)] {
+        let mut shop = Shop::with_seasons();
+        shop.0.level = level;
+        let tier = Tier {
+            name: "Early".to_owned(),
+            ends: TierEnd::BeforeStart(0),
+            reduction: Reduction::Amount(100),
+        };
+        let rules = SalesRules { tiers: vec![tier], ..SalesRules::default() };
+        shop.replace_terms(0, Terms { rules: Some(Arc::new(rules)), ..terms(0) });
+        let placed = shop.buy_set(SERIES, request(&[0], &[0]));
+        let order = shop.order(placed.orders[0]);
+        assert_eq!((order.total, order.lines()[0].discount), (SHARES[0], discount));
+    }
 }
 
 #[test]
@@ -126,7 +145,7 @@ fn a_choice_is_divided_by_single_prices_for_each_person() {
             .collect()
     };
     assert_eq!(totals(&mut shop, request(&[0, 2], &[0])), [[1_251], [1_250]]);
-    shop.0.level = marquee_ledger::levels::WHOLE_PURCHASES;
+    shop.0.level = levels::WHOLE_PURCHASES;
     assert_eq!(totals(&mut shop, request(&[0, 2, 4], &[1])), [[625], [1_876], [1_251]]);
     let adult_first = Selection::Seats(vec![(2, 0), (3, 1)]);
     let child_first = Selection::Seats(vec![(2, 1), (3, 0)]);
