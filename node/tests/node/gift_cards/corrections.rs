@@ -70,7 +70,12 @@ async fn corrections_and_payouts_are_checked_audited_and_end_the_refund_of_the_s
             ("reason", "Typo"),
         ]
     };
-    assert_eq!(staff.submit(&page, &path, &form("correct", "3000")).await.status, 303);
+    let mut mistyped = form("correct", "3000");
+    mistyped[1].1 = "4000";
+    let warned = staff.submit(&page, &path, &mistyped).await;
+    assert!(body_text(&warned).contains("raises the balance from $30.00 to $4,000.00"), "{warned:?}");
+    assert_eq!(field_value(&warned, "expected_balance"), "3000");
+    assert_eq!(staff.submit(&warned, &path, &form("correct", "3000")).await.status, 303);
     let page = staff.get(&path).await;
     let outdated = staff.submit(&page, &path, &form("pay-out", "3000")).await;
     assert_shows(&outdated, 409, &["The balance has changed", "Up to $30.00"]);

@@ -37,6 +37,7 @@ cards-payout-amount = Ausgezahlter Betrag
 cards-payout-visits = Ausgezahlte Besuche
 cards-payout-hint = Höchstens { $amount }. Marquee überweist nichts: Zahlen Sie den Betrag selbst aus. Danach lässt sich der Verkauf der Karte nicht mehr erstatten.
 cards-correct-expired = Die Karte bleibt abgelaufen, bis Sie sie verlängern.
+cards-correct-increase = Das erhöht das Guthaben von { $before } auf { $after }.
 cards-correct-test-mode = Die Karte behält das neue Guthaben im Echtbetrieb.
 cards-payout-test-mode = Der Wechsel in den Echtbetrieb nimmt diese Auszahlung zurück. Haben Sie wirklich gezahlt, korrigieren Sie stattdessen das Guthaben.
 cards-payout-method = Ausgezahlt per

@@ -37,6 +37,7 @@ cards-payout-amount = Amount paid out
 cards-payout-visits = Visits paid out
 cards-payout-hint = Up to { $amount }. Marquee sends no money, so pay the holder yourself. Afterward, the card’s sale cannot be refunded.
 cards-correct-expired = The card stays expired until you extend it.
+cards-correct-increase = This raises the balance from { $before } to { $after }.
 cards-correct-test-mode = The card keeps the new balance when the shop goes live.
 cards-payout-test-mode = Going live undoes this payout. If you really paid the holder, correct the balance instead.
 cards-payout-method = Paid by

@@ -37,6 +37,7 @@ cards-payout-amount = Importe pagado
 cards-payout-visits = Visitas pagadas
 cards-payout-hint = Hasta { $amount }. Marquee no envía dinero: pague usted al titular. Después no se podrá reembolsar la venta de la tarjeta.
 cards-correct-expired = La tarjeta sigue caducada hasta que amplíe su validez.
+cards-correct-increase = Esto aumenta el saldo de { $before } a { $after }.
 cards-correct-test-mode = La tarjeta conserva el nuevo saldo en producción.
 cards-payout-test-mode = El paso a producción deshace este pago. Si ha pagado de verdad al titular, corrija el saldo en su lugar.
 cards-payout-method = Forma de pago

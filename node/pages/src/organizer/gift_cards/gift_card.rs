@@ -102,7 +102,13 @@ pub(in crate::organizer) async fn submit_change(
     let (_name, change) = chosen.ok_or_else(|| Problem::invalid("/change", "must not be empty"))?;
     let context = organizer.context();
     let (state, _history) = load_card(&context, id).await?;
-    let changed = match parse_change(&posted.form, change, &state.card) {
+    let mut form_state = FormState::from_submission(&posted);
+    let values = parse_change(&posted.form, change, &state.card);
+    let warning = values.as_ref().ok().and_then(|values| describe_increase(&organizer, &state.card, values));
+    if !form_state.confirm_warnings(warning.into_iter().collect()) {
+        return organizer.show_rejected_form(&form_state, &card_page(&organizer, id, &form_state).await?);
+    }
+    let changed = match values {
         Ok(values) => {
             change_card_with(
                 &context,
@@ -116,12 +122,23 @@ pub(in crate::organizer) async fn submit_change(
         }
         Err(problem) => Err(problem),
     };
-    let mut form_state = FormState::from_submission(&posted);
     match form_state.record_result(changed, first_pointer_segment)? {
         Some(state) if change == CardChange::Replace => render_card(&organizer, id, Some(&state.card)).await,
         Some(_state) => Ok(redirect_to(&format!("/organizer/gift-cards/{id}"))),
         None => organizer.show_rejected_form(&form_state, &card_page(&organizer, id, &form_state).await?),
     }
+}
+
+/// Describes a correction that more than doubles the balance. It may be a typing error, which the holder could spend at once.
+fn describe_increase(organizer: &OrganizerContext, card: &Card, values: &CardChangeValues) -> Option<String> {
+    let before = values.expected_balance?;
+    let after = values.balance.filter(|after| *after > before.saturating_mul(2))?;
+    let localizer = &organizer.localizer;
+    let format = |amount: i64| match card.pass.and_then(|pass| amount.checked_div(pass.visit_value)) {
+        Some(visits) => localizer.count("cards-visits", visits.unsigned_abs()),
+        None => localizer.format_money(amount, card.currency),
+    };
+    Some(localizer.texts().with2("cards-correct-increase", "before", format(before), "after", format(after)))
 }
 
 /// Reads only the fields of the chosen change, because the form also submits the hidden ones.
