@@ -115,8 +115,8 @@ impl LookupQuery {
         ledger: &Reader<'_>,
         candidates: &[Candidate],
         listed: &[OrderId],
+        subject_of: &dyn Fn(PerformanceId) -> Option<Subject>,
     ) -> Result<Vec<(Rank, Order)>, FatalError> {
-        let lists = self.filter.lists();
         let mut purchases = BTreeSet::from_iter(listed.iter().copied());
         let mut counts = BTreeMap::<_, usize>::new();
         let mut orders = Vec::new();
@@ -128,10 +128,10 @@ impl LookupQuery {
             }
             reads += 1;
             if let Some(order) = ledger.order(OrderId(entry.id))?
-                && self.filter.sold_ms().contains(&order.placed_at_ms)
-                && lists.iter().all(|list| OrderList::of(&order).contains(list))
+                && self.passes_filter(&order)
                 && purchases.insert(order.purchase_id())
             {
+                let order = self.leading_order(ledger, order, subject_of)?;
                 orders.push((Rank { cost: *cost, repetition: *count, remoteness: *remoteness }, order));
                 *count += 1;
             }
@@ -140,6 +140,31 @@ impl LookupQuery {
             }
         }
         Ok(orders)
+    }
+
+    fn passes_filter(&self, order: &Order) -> bool {
+        self.filter.sold_ms().contains(&order.placed_at_ms)
+            && self.filter.lists().iter().all(|list| OrderList::of(order).contains(list))
+    }
+
+    /// Replaces an order without valid tickets by the buyer's next valid date of the same purchase, if there is one.
+    fn leading_order(
+        &self,
+        ledger: &Reader<'_>,
+        order: Order,
+        subject_of: &dyn Fn(PerformanceId) -> Option<Subject>,
+    ) -> Result<Order, FatalError> {
+        let is_valid = |order: &Order| order.valid_tickets().next().is_some();
+        if is_valid(&order) || order.purchase.is_none() {
+            return Ok(order);
+        }
+        let others = ledger.purchase(order.id)?.map(|purchase| purchase.orders).unwrap_or_default();
+        let next = others
+            .into_iter()
+            .filter(|other| is_valid(other) && other.buyer == order.buyer && self.passes_filter(other))
+            .filter_map(|other| Some((subject_of(other.performance)?.remoteness, other)))
+            .min_by_key(|(remoteness, _other)| *remoteness);
+        Ok(next.map_or(order, |(_remoteness, other)| other))
     }
 
     fn read_subscribers(
@@ -208,7 +233,7 @@ impl ReadQuery for LookupQuery {
             let subject_of = |id: PerformanceId| self.performance_subject(replica, id, now_ms);
             let candidates =
                 rank_names(&index, &lists, &mut scorer, &|id| Ok(subject_of(PerformanceId(id))))?;
-            found.orders = self.read_orders(&ledger, &candidates, listed)?;
+            found.orders = self.read_orders(&ledger, &candidates, listed, &subject_of)?;
 
             let keywords = Keywords::new(&filter.words);
             for (id, customer, hold) in ReservationQuery::new("").in_venues(selection, &index, &ledger)? {
