@@ -158,6 +158,8 @@ pub(super) struct OfficeSeat {
     pub(super) seat_kind: Option<&'static str>,
     /// Price in minor units.
     pub(super) price: i64,
+    /// The key of the ticket type.
+    concession: String,
 }
 
 /// Seats reserved under a customer's name.
@@ -299,6 +301,13 @@ impl OfficeSeat {
             kind: words.kind,
             seat_kind: shop.map.seat_kind(priced.place),
             price: priced.price,
+            concession: shop
+                .performance
+                .sale
+                .concessions
+                .get(usize::from(priced.concession))
+                .cloned()
+                .unwrap_or_default(),
         }
     }
 }
@@ -484,7 +493,7 @@ fn run_booking_search(
             let purchase = app.selling.purchase_view(order)?;
             let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
             booking.purchase = Some(details.money(app, texts)?);
-            booking.purchase_details = Some(OfficePurchase::new(app, texts, &details, order)?);
+            booking.purchase_details = Some(OfficePurchase::new(app, texts, details, order)?);
             booking.due_at_till = Some(purchase.due_at_till());
             booking.owed_at_till = Some(purchase.owed_at_till());
             let seller = Resource::sale(order).organization(&app.replica.catalog_cache().read());

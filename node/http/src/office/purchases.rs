@@ -14,7 +14,7 @@ use crate::selling::purchase_summary::outline;
 use crate::selling::selection::SeatResolver;
 use crate::{App, Problem};
 
-/// A purchase with all of its bookings, worded in the request's language.
+/// A purchase with all of its bookings, worded in the request's language. A series includes the dates that it gained.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct OfficePurchase {
     /// The id of the purchase's first booking.
@@ -78,15 +78,20 @@ impl OfficePurchase {
     pub(super) fn new(
         app: &App,
         texts: Texts,
-        purchase: &PurchaseDetails,
+        mut purchase: PurchaseDetails,
         order: &Order,
     ) -> Result<Self, Problem> {
-        let owed = owed_refunds(&purchase.orders());
+        let orders = purchase.orders();
+        let linked = app.selling.subscription_orders(&orders)?;
+        let owed = [owed_refunds(&orders), owed_refunds(&linked)].into_iter().flatten().collect::<Vec<_>>();
+        if !linked.is_empty() {
+            purchase = PurchaseDetails::new(app, texts, [orders, linked].concat())?;
+        }
         Ok(Self {
             id: purchase.id,
             number: purchase.number().to_string(),
             title: purchase.title.clone(),
-            outline: outline(texts, purchase),
+            outline: outline(texts, &purchase),
             state_text: purchase.leading_item().state_text(texts).into_owned(),
             items: purchase.items.iter().map(|item| OfficePurchaseItem::new(texts, item, &owed)).collect(),
             seat_move: OfficeSeatMove::load(app, order)?,

@@ -25,6 +25,44 @@ impl SalesService {
         Ok(orders)
     }
 
+    /// Returns the first order of the subscription that `order` gives an added date to, if it does.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn added_to(&self, order: &Order, records: &RemoteRecords) -> Result<Option<OrderId>, Failure> {
+        if !order.is_package() {
+            return Ok(None);
+        }
+        Ok(records.package_sale(self, order)?.and_then(|sale| sale.added_to))
+    }
+
+    /// Returns the orders of the other purchases that staff see together with `purchase`: a subscription's added dates,
+    /// or an added date's subscription and its other added dates. It needs a replica of the venue.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn subscription_orders(&self, purchase: &[Order]) -> Result<Vec<Order>, Failure> {
+        let mut packages = BTreeSet::new();
+        let mut seen: BTreeSet<OrderId> = purchase.iter().map(Order::purchase_id).collect();
+        let mut orders = Vec::new();
+        for order in purchase.iter().filter(|order| order.is_package() && order.replacement().is_none()) {
+            if !packages.insert(order.package_name()) {
+                continue;
+            }
+            let first = self.added_to(order, RemoteRecords::none())?.unwrap_or(order.id);
+            let linked = self.read_purchase(order, |ledger| {
+                let Some(first) = ledger.order(first)? else { return Ok(Vec::new()) };
+                let mut linked = ledger.added_date_orders(&first)?;
+                linked.push(first);
+                Ok(linked)
+            })?;
+            for other in linked.iter().filter(|other| seen.insert(other.purchase_id())) {
+                orders.extend(self.purchase_orders(other, RemoteRecords::none())?);
+            }
+        }
+        Ok(orders)
+    }
+
     /// Returns the orders of each purchase that `page` has an order of. Orders whose venue does not respond are added to
     /// the page's unavailable ones.
     ///

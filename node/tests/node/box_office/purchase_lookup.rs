@@ -96,6 +96,10 @@ async fn each_purchase_is_on_one_page_of_every_search() {
     let items = purchase["items"].as_array().unwrap();
     let states: Vec<&str> = items.iter().map(|item| expect_str(&item["state_text"])).collect();
     assert_eq!(states, ["Booked", "Canceled", "Exchanged"]);
+    let misheard = clerk.get(&format!("offices/{office}/bookings?q=adda&all_performances=true")).await;
+    let similar: Vec<&Value> =
+        misheard["similar"].as_array().unwrap().iter().map(|found| &found["id"]).collect();
+    assert!(similar.contains(&&older[2]["id"]), "{misheard}");
     show.close().await;
 }
 

@@ -91,7 +91,7 @@ pub(crate) async fn post(browser: &mut Browser<'_>, path: &str, fields: &[(&str,
 }
 
 /// Pays at the checkout to which `held` redirects, which must show `parts`. Returns the booking page.
-async fn pay(browser: &mut Browser<'_>, held: &TestResponse, parts: &[&str]) -> TestResponse {
+pub(crate) async fn pay(browser: &mut Browser<'_>, held: &TestResponse, parts: &[&str]) -> TestResponse {
     let page = Box::pin(browser.follow(held)).await;
     assert_shows(&page, 200, parts);
     let checkout = held.header("location").split('?').next().unwrap();
@@ -476,6 +476,16 @@ async fn staff_give_an_added_date_to_all_subscribers_once() {
     assert_shows(&seller.follow(&given).await, 200, &["No name", "Has tickets"]);
     let seats = season.seats().await;
     assert_eq!(['b', 'k'].map(|status| seats.matches(status).count()), [3, 1]);
+
+    // Staff see each added date together with its subscription.
+    let orders = seller.get("/organizer/orders").await;
+    let outlines = ["Season ticket · 3 dates", "Season ticket · 2 dates", "Season ticket"];
+    assert_eq!(outlines.map(|outline| body_text(&orders).matches(outline).count()), [2, 1, 3]);
+    let found = clerk.get(&format!("offices/{office}/bookings?performance_id={added}")).await;
+    let mut purchases = found["items"].as_array().unwrap().iter().map(|booking| &booking["purchase_details"]);
+    let subscription = purchases.find(|purchase| purchase["outline"] == outlines[0]).unwrap();
+    let page = seller.get(&format!("/organizer/orders/{}", subscription["id"].as_str().unwrap())).await;
+    assert_shows(&page, 200, &["data-testid=\"added-date\"", "Faust"]);
     show.close().await;
 }
 

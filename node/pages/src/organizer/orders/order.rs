@@ -31,6 +31,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::FormValues;
 use crate::organizer::view_models::{Badge, Breadcrumb};
 use crate::selling::documents::DocumentsSection;
+use crate::selling::packages::added_date_bookings;
 use crate::support::staff_names::load_account_names;
 use crate::web::visit::{PageLayout, PostedForm, redirect_to};
 
@@ -62,6 +63,8 @@ struct OrderPage {
     can_undo_scans: bool,
     can_refund_remaining: bool,
     seat_move_href: Option<String>,
+    /// The order and the performance of each date that the series gained.
+    added_dates: Vec<(OrderId, String)>,
     /// Link to the page that changes the buyer. `None` unless the buyer has a booked order.
     buyer_href: Option<String>,
     /// The buyer's link to the booking.
@@ -143,6 +146,7 @@ pub(in crate::organizer) async fn show_order(
         }
         _support => ContactDetails::default(),
     };
+    let original = orders.iter().find(|other| other.is_package());
     let page = OrderPage {
         frame: organizer.order_page_layout(),
         trail: if items.len() > 1 {
@@ -174,6 +178,11 @@ pub(in crate::organizer) async fn show_order(
             && has_remaining_dates(&organizer.page_context, &purchase),
         seat_move_href: seat_move_href(&organizer, &purchase)?
             .filter(|_href| items.iter().any(|item| item.can_exchange)),
+        added_dates: added_date_bookings(&organizer.page_context, original.unwrap_or(order))?
+            .into_iter()
+            .map(|(added, date)| (added.id, date))
+            .filter(|(added, _date)| purchase.item(*added).is_none())
+            .collect(),
         buyer_href: changeable
             .filter(|_order| can_edit)
             .map(|order| format!("{}/buyer", organizer.order_path(order.id))),

@@ -48,15 +48,16 @@ pub(crate) struct PurchaseRow {
 }
 
 impl PurchaseRow {
-    /// Returns a row for the purchase of each order, once. A purchase that cannot be read is reported in `gaps`.
+    /// Returns a row for the purchase of each order, once. A subscription's row includes its added dates. A purchase that
+    /// cannot be read is reported in `gaps`.
     pub(crate) async fn list(
         page_context: &PageContext,
         matches: &[Order],
         gaps: &mut Gaps,
     ) -> Result<Vec<Self>, Problem> {
         let app = &page_context.app;
-        let shared: Vec<OrderId> =
-            matches.iter().filter(|order| has_purchase_record(order)).map(|order| order.id).collect();
+        let has_records = |order: &&Order| has_purchase_record(order) || order.is_package();
+        let shared: Vec<OrderId> = matches.iter().filter(has_records).map(|order| order.id).collect();
         let fetched = tokio::time::timeout(GROUP_TIMEOUT, RemoteRecords::fetch(&app.replica, &shared)).await;
         let records = fetched.ok().and_then(Result::ok);
         let seller_of = |order: &Order| {
@@ -64,6 +65,7 @@ impl PurchaseRow {
         };
         let mut listed = BTreeSet::new();
         let mut rows = Vec::new();
+        let mut added_dates = Vec::new();
         // A node of an earlier release returns every order of a purchase.
         for order in matches.iter().filter(|order| listed.insert(order.purchase_id())) {
             let venue = order.id.partition();
@@ -74,13 +76,28 @@ impl PurchaseRow {
                 gaps.unreachable.insert(venue);
                 continue;
             }
-            let mut others =
-                app.selling.purchase_orders(order, records.as_ref().unwrap_or(RemoteRecords::none()))?;
+            let records = records.as_ref().unwrap_or(RemoteRecords::none());
+            let mut others = app.selling.purchase_orders(order, records)?;
+            added_dates.extend(app.selling.added_to(order, records)?.map(|first| (order.id, first)));
             // The caller's permission covers the venue and seller of `order`, and a box office may have sent the others.
             others.retain(|other| other.id != order.id && seller_of(other) == seller_of(order));
             rows.push(Self::new(page_context, order, others));
         }
+        for (added, first) in added_dates {
+            Self::join(page_context, &mut rows, added, first);
+        }
         Ok(rows)
+    }
+
+    /// Moves the row of the order `added` into that of its subscription, if that is listed too. The row still links to
+    /// the subscription.
+    fn join(page_context: &PageContext, rows: &mut Vec<Self>, added: OrderId, first: OrderId) {
+        let position =
+            |id: OrderId| rows.iter().position(|row| row.orders.iter().any(|order| order.id == id));
+        let (Some(from), Some(to)) = (position(added), position(first)) else { return };
+        let others = [&rows[to].orders[1..], &rows[from].orders[..]].concat();
+        rows[to] = Self { id: rows[to].id, ..Self::new(page_context, rows[to].order(), others) };
+        rows.remove(from);
     }
 
     /// Returns the order that the list or search found.
