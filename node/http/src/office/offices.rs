@@ -107,6 +107,11 @@ struct OfficePerformance {
     /// Whether the hall has wheelchair spaces or companion seats. Omitted if false.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_accessible_seats: bool,
+    /// Whether the performance has numbered seats.
+    has_seats: bool,
+    /// The number of tickets that the venue's tills can still sell. Omitted at a branch, which sells its own stock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    free: Option<u32>,
 }
 
 /// A product that is sold with tickets.
@@ -282,9 +287,18 @@ async fn list_office_performances(
             donation: list.rules.donation.as_ref().map(|donation| donation.name.clone()),
             accepts_payment_link: app.selling.accepts_payment_link(&[performance.id]),
             has_accessible_seats: map.accessible_seats().next().is_some(),
+            has_seats: showing.has_seats(),
+            free: if id.is_venue_office() { free_tickets(&app, performance) } else { None },
         });
     }
     Ok(axum::Json(PagedList::new(items, dates.last().filter(|_last| dates.len() == page.limit))))
+}
+
+/// Counts hidden ticket types and wheelchair spaces too, because a till sells them.
+fn free_tickets(app: &App, performance: &Performance) -> Option<u32> {
+    let hidden = &performance.rules().hidden_concessions;
+    let available = app.replica.availability_with_code(performance, hidden, app.replica.now_ms());
+    Some(available.left()?.saturating_add(available.wheelchair_spaces()))
 }
 
 /// Returns the rules by which an office sells now, and the remaining quantities.
