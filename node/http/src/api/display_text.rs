@@ -9,6 +9,8 @@ use marquee_services::selling::{LegalSeller, PerformanceDetails};
 use marquee_state::catalog::entity::{Performance, TermsOfSale, VenueDetails};
 use marquee_texts::{FormattedTime, Texts};
 
+use crate::selling::pass_wording::pass_key;
+
 /// A line item: one seat or general-admission ticket with its price.
 pub struct LineItem {
     /// The seat or area.
@@ -169,7 +171,9 @@ pub fn format_order_refund_terms(
         return texts.t("counter-policy").into_owned();
     }
     if order.is_package() {
-        return texts.t("season-terms").into_owned();
+        let is_standing =
+            order.tickets.iter().all(|ticket| matches!(ticket.place.place, SeatOrArea::Area(_)));
+        return texts.t(pass_key("season-terms", is_standing)).into_owned();
     }
     let is_open = order.cancel_until_ms > now_ms;
     format_refund_policy(texts, order.refund_policy.share_basis_points, &when(order.cancel_until_ms), is_open)

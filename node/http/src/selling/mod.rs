@@ -26,6 +26,7 @@ pub mod lines;
 pub mod lost_payments;
 pub(crate) mod order_imports;
 pub(crate) mod packages;
+pub mod pass_wording;
 pub mod payments;
 pub mod promo_codes;
 pub mod purchase_details;

@@ -17,6 +17,7 @@ use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::partition::Partition;
 use marquee_texts::{FormattedTime, Texts};
 
+use super::pass_wording::pass_key;
 use super::purchase_summary::PurchaseSummary;
 use crate::api::display_text::{format_seat_with_kind, title_with_formats};
 use crate::api::start_text::format_start;
@@ -170,6 +171,13 @@ impl PurchaseDetails {
         self.items.iter().find(|item| item.state == self.state).unwrap_or(&self.items[0])
     }
 
+    /// Returns whether the purchase has a package, and none of its dates has seats.
+    #[must_use]
+    pub fn is_pass(&self) -> bool {
+        let mut dates = self.items.iter().filter(|item| item.kind.is_in_package()).peekable();
+        dates.peek().is_some() && dates.all(|item| !item.performance.has_seats())
+    }
+
     /// Returns the items' orders, oldest first.
     #[must_use]
     pub fn orders(&self) -> Vec<Order> {
@@ -239,9 +247,9 @@ impl PurchaseDetails {
             }
         }
         if exceptions.is_empty() {
-            texts.t("season-code").into_owned()
+            texts.t(pass_key("season-code", self.is_pass())).into_owned()
         } else {
-            texts.with("booking-series-code-except", "items", exceptions.join("; "))
+            texts.with(pass_key("booking-series-code-except", self.is_pass()), "items", exceptions.join("; "))
         }
     }
 

@@ -14,6 +14,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::card_text::{card_label, refund_label};
+use super::pass_wording::pass_key;
 use super::purchase_details::{ItemState, PurchaseDetails};
 use crate::api::display_text::{format_seat_with_kind, title_with_formats};
 use crate::api::start_text::format_start;
@@ -172,7 +173,7 @@ pub fn outline(texts: Texts, purchase: &PurchaseDetails) -> String {
     let canceled = dates.values().filter(is_canceled).count();
     let mut parts = Vec::new();
     if purchase.items.iter().any(|item| item.kind.is_in_package()) {
-        parts.push(texts.t("season-ticket").into_owned());
+        parts.push(texts.t(pass_key("season-ticket", purchase.is_pass())).into_owned());
     }
     if dates.len() > 1 {
         parts.push(texts.count("org-purchase-dates", dates.len()));

@@ -8,6 +8,7 @@ use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
+use super::pass_wording::pass_key;
 use super::purchase_details::PurchaseDetails;
 use super::ticket_pdf::build_ticket_sheet;
 use crate::{App, Problem};
@@ -79,10 +80,10 @@ impl SeriesCode {
         sheet.when = purchase.series_scope(texts, &covered);
         sheet.when_more = texts.t("season-code-printed").into_owned();
         sheet.terms = ["season-code-terms", "season-terms", "printed-fold-hint"]
-            .map(|key| texts.t(key).into_owned())
+            .map(|key| texts.t(pass_key(key, purchase.is_pass())).into_owned())
             .into();
         for ticket in &mut sheet.tickets {
-            ticket.counted = texts.t("season-ticket").into_owned();
+            ticket.counted = texts.t(pass_key("season-ticket", purchase.is_pass())).into_owned();
             ticket.code.clone_from(&self.barcode);
             // The id, the price and the note are those of one performance.
             ticket.id.clear();

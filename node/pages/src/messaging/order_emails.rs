@@ -4,6 +4,7 @@ use marquee_http::App;
 use marquee_http::api::display_text::format_order_refund_terms;
 use marquee_http::api::start_text::format_start;
 use marquee_http::messaging::notification_text::{describe_venue_change, kind_and_title_key};
+use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::change::{OrderNotice, TicketNotice};
@@ -83,7 +84,7 @@ impl OrderEmailContext<'_> {
     fn subject(&self, notice: OrderNotice) -> String {
         let Self { texts, order, about, .. } = *self;
         if let (OrderNotice::Booked, Some(name)) = (notice, &about.package) {
-            return texts.with("season-email", "name", name);
+            return texts.with(pass_key("season-email", about.is_pass()), "name", name);
         }
         if notice == OrderNotice::Exchanged && order.is_seat_move() {
             return texts.with("email-seat-move", "title", &about.title);

@@ -178,7 +178,8 @@ impl MessageComposer {
         let venue = &about.leading_item().performance.venue.facts.name;
         let cards = self.card_refund_texts(texts, order, state, venue).await?;
         if let Some(cancellation) = &loaded.cancellation {
-            content.paragraphs = describe_remaining_dates(texts, order, state, cancellation, &cards);
+            content.paragraphs =
+                describe_remaining_dates(texts, order, state, cancellation, &cards, about.is_pass());
             return Ok(true);
         }
         if is_cheaper_exchange {

@@ -23,10 +23,11 @@ pub(super) fn describe_remaining_dates(
     state: &PurchaseState,
     cancellation: &PurchaseCancellation,
     cards: &CardRefundTexts<'_>,
+    is_pass: bool,
 ) -> Vec<String> {
     let mut paragraphs = vec![texts.t("email-remaining-canceled").into_owned()];
-    paragraphs
-        .extend(cancellation.ends_subscription.then(|| texts.t("email-subscription-ended").into_owned()));
+    let ends_subscription = cancellation.ends_subscription && !is_pass;
+    paragraphs.extend(ends_subscription.then(|| texts.t("email-subscription-ended").into_owned()));
     paragraphs.extend(describe_refunds(texts, order.currency, state, &cancellation.refunds, cards));
     paragraphs.extend(describe_invoice_credit(texts, order.currency, cancellation.credited));
     paragraphs

@@ -31,6 +31,8 @@ pub(crate) struct OrganizerNavigation {
     pub(super) storefront: Option<String>,
     pub(super) has_webhooks: bool,
     pub(super) has_all_venues: bool,
+    /// Whether the organization has performances, and none of their venues has seats. Its packages are then passes.
+    pub(super) sells_passes: bool,
     /// Whether the member may use the card search. Unlike [`permits`](Self::permits), it considers frozen refunds.
     pub(crate) searches_cards: bool,
 }
@@ -64,6 +66,10 @@ impl OrganizerNavigation {
             }
             None => id.to_string(),
         };
+        let mut halls =
+            catalog.venues_played_by(grant.organization).flat_map(|venue| catalog.halls_of(venue)).peekable();
+        let sells_passes =
+            halls.peek().is_some() && halls.all(|hall| hall.maps.iter().all(|map| map.seats == 0));
         let others = ids.into_iter().filter(|id| *id != grant.organization);
         Self {
             grant: grant.clone(),
@@ -73,6 +79,7 @@ impl OrganizerNavigation {
             storefront: catalog
                 .has_storefront(grant.organization)
                 .then(|| Shop::of_seller(&app.replica, grant.organization).path("/")),
+            sells_passes,
             has_webhooks: allowed_destinations(app.settings().cluster.webhooks.receivers).is_some(),
             searches_cards: grant.has(Permission::Refund)
                 && catalog.allows(Permission::Refund.capability(), Resource::AnyVenueOf(grant.organization)),

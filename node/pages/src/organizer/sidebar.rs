@@ -5,6 +5,7 @@
 use askama::Template;
 use axum::http::Method;
 use marquee_http::routing::{AccessRule, find_route};
+use marquee_http::selling::pass_wording::pass_key;
 
 use super::super::web::visit::PageLayout;
 use super::view_models::Breadcrumb;
@@ -204,6 +205,12 @@ impl PageLayout {
         matches!(self.here, "organize" | "support" | "cluster")
     }
 
+    /// Translates a text about all of the organization's packages, which may be passes.
+    pub(crate) fn package_text(&self, key: &str) -> String {
+        let sells_passes = self.navigation.as_ref().is_some_and(|own| own.sells_passes);
+        self.texts().t(pass_key(key, sells_passes)).into_owned()
+    }
+
     pub(crate) fn sidebar(&self) -> Sidebar<'_> {
         let lists = if self.navigation.is_some() {
             [ORGANIZER_SECTIONS, ORGANIZER_SHORTCUTS]
@@ -234,7 +241,7 @@ impl PageLayout {
         let first = crumbs.first().map_or(self.route_path, |crumb| crumb.href.as_str());
         let root = containing_page(first).filter(|root| root.path != first);
         if let Some(root) = root {
-            crumbs.insert(0, Breadcrumb::new(root.path, self.t(root.text_key)));
+            crumbs.insert(0, Breadcrumb::new(root.path, self.package_text(root.text_key)));
         }
         crumbs
     }

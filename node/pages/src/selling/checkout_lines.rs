@@ -8,12 +8,12 @@ use marquee_http::api::display_text::{
 use marquee_http::api::start_text::format_start;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::PricedSeat;
-use marquee_ledger::pricing::{LineKind, OrderLine};
+use marquee_ledger::pricing::{LineKind, OrderLine, QuantityLimits};
 use marquee_ledger::{Hold, HoldId};
 use marquee_services::office::read_ledger;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::sanitize::normalize_promo_code;
-use marquee_texts::FormattedTime;
+use marquee_texts::{FormattedTime, Texts};
 
 use super::basket::{Basket, BasketLine, format_holds};
 use super::checkout_choices::{add_on_field, can_change, quantity_of};
@@ -105,7 +105,7 @@ impl LineView {
                 }
                 views.push(view);
             } else if set[0].id == line.id {
-                views.push(Self::with_fixed_price(page_context, line, &set)?);
+                views.push(Self::with_fixed_price(page_context, line, &set, feedback)?);
             }
         }
         Ok(views)
@@ -118,20 +118,32 @@ impl LineView {
             || self.tickets.iter().any(|ticket| !ticket.types.is_empty())
     }
 
-    /// Shows a package with a row for each performance, or a number of cards.
+    /// Shows a package with a row for each performance, or a number of cards. A pass offers its first day's add-ons.
     fn with_fixed_price(
         page_context: &PageContext,
         line: &BasketLine,
         set: &[&BasketLine],
+        feedback: &Feedback,
     ) -> Result<Self, Problem> {
         let texts = page_context.texts();
+        let is_pass = line.kind.is_in_package() && set.iter().all(|date| !date.details.has_seats());
+        let first_day = set.iter().min_by_key(|date| date.details.performance.schedule.starts_at_ms);
+        let add_ons = match first_day.filter(|_day| is_pass) {
+            Some(day) => {
+                AddOnRow::list(page_context, day, feedback, available_per_ticket(page_context, day)?.first())
+            }
+            None => Vec::new(),
+        };
         let mut tickets = Vec::new();
-        for BasketLine { hold, details, kind, .. } in set.iter().copied() {
+        for date in set.iter().copied() {
+            let BasketLine { hold, details, kind, .. } = date;
             let mut row = TicketRow {
                 place: describe_performance(texts, details, page_context.app.now_ms()),
                 ..TicketRow::default()
             };
-            if kind.is_admission() {
+            if is_pass {
+                row.kind = count_types(texts, date);
+            } else if kind.is_admission() {
                 let hall = page_context.app.selling.seat_map(&details.performance)?;
                 let seats: Vec<_> =
                     hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect();
@@ -153,7 +165,7 @@ impl LineView {
             venue: format_venue(&line.details),
             quantities: Vec::new(),
             tickets,
-            add_ons: Vec::new(),
+            add_ons,
         })
     }
 
@@ -166,7 +178,8 @@ impl LineView {
         let BasketLine { hold, details, .. } = line;
         let performance: &Performance = &details.performance;
         let hall = page_context.app.selling.seat_map(performance)?;
-        let (texts, sale, rules) = (page_context.texts(), &performance.sale, performance.rules());
+        let texts = page_context.texts();
+        let sale = &performance.sale;
         let options = hold.options();
         let can_change = can_change(page_context, hold);
         // A valid code that covers none of the tickets shows its types, so that the buyer can switch to one.
@@ -178,12 +191,7 @@ impl LineView {
         let at_ms =
             hold.pricing.as_ref().map_or_else(|| page_context.app.now_ms(), |pricing| pricing.priced_at_ms);
         let unlimited_table = performance.price_table(at_ms, &unlocked);
-        let available = match rules.tiers.is_empty() && rules.add_ons.is_empty() {
-            true => Vec::new(),
-            false => {
-                read_ledger(&page_context.app.replica, |ledger| ledger.available_per_ticket(line.id, hold))?
-            }
-        };
+        let available = available_per_ticket(page_context, line)?;
 
         let ticket = |(index, seat): (usize, &PricedSeat)| {
             // The tickets of one hold can be in different tiers.
@@ -213,20 +221,6 @@ impl LineView {
                 item.kind.strip_suffix(format!(", {}", item.place).as_str()).unwrap_or(&item.kind).to_owned();
             TicketRow { place: item.place, kind, price, type_field: type_field(line, index), types }
         };
-        let stock_of = |key: &str| u16::try_from(available.first()?.add_on(key)?).ok();
-        let add_ons = rules.add_ons.iter().map(|add_on| AddOnRow {
-            field: add_on_field(line, &add_on.key),
-            name: add_on.name.clone(),
-            price: texts.money(performance.price_list().add_on_price(add_on), sale.currency),
-            quantity: quantity_of(&options, &add_on.key),
-            max: add_on.max_per_order.min(stock_of(&add_on.key).unwrap_or(u16::MAX)),
-            stock_note: match stock_of(&add_on.key).filter(|stock| *stock < add_on.max_per_order) {
-                Some(0) => texts.t("sold-out").into_owned(),
-                Some(stock) => texts.count("checkout-add-on-left", u32::from(stock)),
-                None => String::new(),
-            },
-            fault: feedback.fault_at(&add_on_field(line, &add_on.key)),
-        });
         let hall_name = distinct_hall_name(details);
         let venue = format_venue(details);
         Ok(Self {
@@ -243,8 +237,40 @@ impl LineView {
             venue: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
             quantities: quantity_rows(page_context, line, &hall)?,
             tickets: hold.places.iter().enumerate().map(ticket).collect(),
-            add_ons: add_ons.filter(|_row| can_change).collect(),
+            add_ons: AddOnRow::list(page_context, line, feedback, available.first()),
         })
+    }
+}
+
+impl AddOnRow {
+    /// `available` has the stock of the limited add-ons.
+    fn list(
+        page_context: &PageContext,
+        line: &BasketLine,
+        feedback: &Feedback,
+        available: Option<&QuantityLimits>,
+    ) -> Vec<Self> {
+        if !can_change(page_context, &line.hold) {
+            return Vec::new();
+        }
+        let texts = page_context.texts();
+        let performance = &line.details.performance;
+        let options = line.hold.options();
+        let stock_of = |key: &str| u16::try_from(available?.add_on(key)?).ok();
+        let rows = performance.rules().add_ons.iter().map(|add_on| Self {
+            field: add_on_field(line, &add_on.key),
+            name: add_on.name.clone(),
+            price: texts.money(performance.price_list().add_on_price(add_on), performance.sale.currency),
+            quantity: quantity_of(&options, &add_on.key),
+            max: add_on.max_per_order.min(stock_of(&add_on.key).unwrap_or(u16::MAX)),
+            stock_note: match stock_of(&add_on.key).filter(|stock| *stock < add_on.max_per_order) {
+                Some(0) => texts.t("sold-out").into_owned(),
+                Some(stock) => texts.count("checkout-add-on-left", u32::from(stock)),
+                None => String::new(),
+            },
+            fault: feedback.fault_at(&add_on_field(line, &add_on.key)),
+        });
+        rows.collect()
     }
 }
 
@@ -281,6 +307,27 @@ impl DonationView {
         };
         Some(Self { cause: appeal.name.clone(), amounts, own, currency: currency.code().to_owned(), fault })
     }
+}
+
+/// Returns the quantities that each ticket of a line can choose from. It is empty if nothing is limited.
+fn available_per_ticket(
+    page_context: &PageContext,
+    line: &BasketLine,
+) -> Result<Vec<QuantityLimits>, Problem> {
+    let rules = line.details.performance.rules();
+    if rules.tiers.is_empty() && rules.add_ons.is_empty() {
+        return Ok(Vec::new());
+    }
+    Ok(read_ledger(&page_context.app.replica, |ledger| ledger.available_per_ticket(line.id, &line.hold))?)
+}
+
+/// Counts a line's tickets by type, as in `2 × Adult · 1 × Child`.
+fn count_types(texts: Texts, line: &BasketLine) -> String {
+    let types = (0..=u8::MAX).zip(&line.details.performance.sale.concessions).filter_map(|(index, key)| {
+        let count = line.hold.places.iter().filter(|held| held.concession == index).count();
+        (count > 0).then(|| format!("{count} × {}", texts.word("concession", key)))
+    });
+    types.collect::<Vec<_>>().join(" · ")
 }
 
 /// Returns the concessions that a code lists. This lookup is not rate-limited, so the code must be known to exist.

@@ -5,6 +5,7 @@ use axum::http::{StatusCode, header};
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{format_refund_policy, format_venue, title_with_formats};
+use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::basket::MAX_HOLD_MS;
 use marquee_ledger::command::SeatOrArea;
@@ -408,7 +409,7 @@ fn format_hold_deadline(
 /// Formats the cancellation policy shown before purchase.
 fn cancellation_policy_text(texts: Texts, line: &BasketLine, now_ms: u64) -> String {
     if line.kind.is_in_package() {
-        return texts.t("season-terms").into_owned();
+        return texts.t(pass_key("season-terms", !line.details.has_seats())).into_owned();
     }
     let details = &line.details;
     if !line.kind.is_admission() {

@@ -20,7 +20,7 @@ sales-uncounted = { $count ->
 
 sales-sold = Bruttoumsatz
 sales-net = Nach Erstattungen
-sales-net-seasons = Davon Abonnements
+sales-net-seasons = Davon Abonnements und Festivalpässe
 sales-net-singles = Davon Einzeltickets
 sales-tickets = Verkaufte Tickets
 sales-cancelled = Stornierte Tickets

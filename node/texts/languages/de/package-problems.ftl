@@ -1,10 +1,10 @@
-problem-unknown-package = Dieses Abonnement gibt es nicht
-problem-unknown-package-words = Prüfen Sie den Link oder wählen Sie ein anderes Abonnement.
+problem-unknown-package = Dieses Angebot gibt es nicht
+problem-unknown-package-words = Prüfen Sie den Link oder wählen Sie ein anderes Angebot.
 problem-unknown-renewal = Dieser Verlängerungslink ist ungültig
 problem-unknown-renewal-words = Öffnen Sie den vollständigen Link aus der E-Mail oder wenden Sie sich an die Kasse.
-problem-package-incomplete = Dieses Abonnement ist unvollständig
+problem-package-incomplete = Dieses Paket ist unvollständig
 problem-package-incomplete-words = Es braucht alle seine Vorstellungen, jeweils mit derselben Anzahl und Art von Tickets. Wählen Sie sie erneut aus.
-problem-package-in-use = Dieses Abonnement hat bereits Abonnenten
+problem-package-in-use = Dieses Paket wurde bereits verkauft
 problem-package-in-use-words = Sie können es nicht löschen, seine Art nicht ändern und die Verlängerung nicht entfernen. Um den Verkauf zu stoppen, beenden Sie den Verkaufszeitraum.
 problem-renewal-closed = Diese Verlängerung ist abgeschlossen
 problem-renewal-closed-words = Die Plätze wurden bereits verlängert oder freigegeben, oder die Frist ist abgelaufen.

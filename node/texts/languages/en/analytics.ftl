@@ -20,7 +20,7 @@ sales-uncounted = { $count ->
 
 sales-sold = Gross sales
 sales-net = After refunds
-sales-net-seasons = Of which season tickets
+sales-net-seasons = Of which season tickets and festival passes
 sales-net-singles = Of which single tickets
 sales-tickets = Tickets sold
 sales-cancelled = Tickets canceled

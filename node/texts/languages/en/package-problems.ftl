@@ -1,10 +1,10 @@
-problem-unknown-package = This season ticket does not exist
-problem-unknown-package-words = Check the link, or choose another season ticket.
+problem-unknown-package = This offer does not exist
+problem-unknown-package-words = Check the link, or choose another offer.
 problem-unknown-renewal = This renewal link is not valid
 problem-unknown-renewal-words = Open the whole link from the e-mail, or contact the box office.
-problem-package-incomplete = This season ticket is incomplete
+problem-package-incomplete = This package is incomplete
 problem-package-incomplete-words = It needs all of its performances, with the same number and types of tickets at each. Choose them again.
-problem-package-in-use = This package has subscribers
+problem-package-in-use = This package was already sold
 problem-package-in-use-words = You cannot delete it, change its kind or remove its renewal. To stop selling it, end its sales period.
 problem-renewal-closed = This renewal is closed
 problem-renewal-closed-words = The seats were already renewed or released, or the deadline has passed.

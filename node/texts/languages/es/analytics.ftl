@@ -20,7 +20,7 @@ sales-uncounted = { $count ->
 
 sales-sold = Ventas brutas
 sales-net = Tras reembolsos
-sales-net-seasons = De ello, abonos
+sales-net-seasons = De ello, abonos y pases de festival
 sales-net-singles = De ello, entradas sueltas
 sales-tickets = Entradas vendidas
 sales-cancelled = Entradas canceladas

@@ -1,10 +1,10 @@
-problem-unknown-package = Este abono no existe
-problem-unknown-package-words = Compruebe el enlace o elija otro abono.
+problem-unknown-package = Esta oferta no existe
+problem-unknown-package-words = Compruebe el enlace o elija otra oferta.
 problem-unknown-renewal = Este enlace de renovación no es válido
 problem-unknown-renewal-words = Abra el enlace completo del correo o póngase en contacto con la taquilla.
-problem-package-incomplete = Este abono está incompleto
+problem-package-incomplete = Este paquete está incompleto
 problem-package-incomplete-words = Necesita todas sus funciones, con el mismo número y tipo de entradas en cada una. Vuelva a elegirlas.
-problem-package-in-use = Este abono ya tiene abonados
+problem-package-in-use = Este paquete ya se ha vendido
 problem-package-in-use-words = No puede eliminarlo, cambiar su tipo ni quitar su renovación. Para dejar de venderlo, finalice su periodo de venta.
 problem-renewal-closed = Esta renovación está cerrada
 problem-renewal-closed-words = Los asientos ya se renovaron o se liberaron, o el plazo ha vencido.

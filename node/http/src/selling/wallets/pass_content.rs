@@ -22,6 +22,7 @@ use crate::api::display_text::{
     seat_label_parts, test_sale_notice,
 };
 use crate::api::start_text::{format_program_day, late_show_label};
+use crate::selling::pass_wording::pass_key;
 
 impl PassComposer for App {
     fn pass(&self, order: &Order, id: &PassId) -> Result<Option<Pass>, Failure> {
@@ -103,7 +104,9 @@ impl PassComposer for App {
             notes.extend(late_show_label(texts, &day, &start).map(|night| field("wallet-start", &night)));
             notes.extend(format_door_time(texts, &showing).map(|doors| field("wallet-start", &doors)));
             let terms = match series {
-                Some(_) => format!("{} {}", texts.t("season-code"), texts.t("season-code-terms")),
+                Some(_) => ["season-code", "season-code-terms"]
+                    .map(|key| texts.t(pass_key(key, !showing.has_seats())))
+                    .join(" "),
                 None => texts.t("printed-admits").into_owned(),
             };
             notes.push(field("printed-terms", &terms));

@@ -11,6 +11,8 @@ use axum::response::Response;
 use marquee_cluster::queries::customers::{CustomerOrders, CustomerOrdersQuery};
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::{Id, Pagination, encode_cursor};
+use marquee_http::selling::pass_wording::pass_key;
+use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::{App, Problem};
 use marquee_ledger::contact::{ContactDetails, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
 use marquee_ledger::contact_records::CustomerRecord;
@@ -59,6 +61,7 @@ struct CustomerPage {
     /// The purchases that have these balances.
     unsettled: Vec<(OrderId, String)>,
     subscriptions: Vec<PurchaseRow>,
+    subscriptions_key: &'static str,
     /// The link, the package's name and the state of each renewal that was not completed.
     renewals: Vec<(String, String, &'static str)>,
     purchases: Vec<HistoryRow>,
@@ -159,6 +162,8 @@ async fn build_page(
     let unsettled = subscriptions.iter().filter(|row| row.orders.iter().any(Order::has_open_balance));
     let unsettled = unsettled.map(|row| (row.id, format!("{} ({})", row.title, row.number))).collect();
     subscriptions.retain(|row| row.orders.iter().any(|order| order.kind().is_in_package()));
+    let has_only_passes = records.renewals.is_empty()
+        && subscriptions.iter().flat_map(|row| &row.details).all(PurchaseDetails::is_pass);
 
     let level = app.replica.feature_level();
     let can_edit = grant.has(Permission::EditOrders);
@@ -200,6 +205,7 @@ async fn build_page(
             .map(|id| format!("/organizer/orders/{id}/consent-withdrawal")),
         balances: open_balances(localizer, &records.orders),
         unsettled,
+        subscriptions_key: pass_key("customers-subscriptions", has_only_passes),
         subscriptions,
         renewals: renewals.collect(),
         purchases: rows

@@ -87,7 +87,7 @@ impl RefundReview {
         let localizer = &organizer.localizer;
         let replica = &organizer.app.replica;
         let sale = read_ledger(replica, |ledger| ledger.order_extension(item.order.id))?.package;
-        if sale.is_some_and(|sale| sale.is_series) {
+        if sale.is_some_and(|sale| sale.is_series) && item.performance.has_seats() {
             self.add_note(localizer.with("org-refund-ends-subscription", "name", name));
         }
         for (_order, date) in added_date_bookings(&organizer.page_context, &item.order)? {

@@ -97,7 +97,11 @@ pub(in crate::organizer) fn seat_move_href(
     purchase: &PurchaseDetails,
 ) -> Result<Option<String>, Problem> {
     let app = &organizer.app;
-    let Some(item) = purchase.items.iter().find(|item| item.kind.is_in_package()) else { return Ok(None) };
+    let Some(item) =
+        purchase.items.iter().find(|item| item.kind.is_in_package() && item.performance.has_seats())
+    else {
+        return Ok(None);
+    };
     let order = &item.order;
     let is_movable = !organizer.is_support_agent()
         && office_level(&app.replica, order.performance.office()) >= levels::SUBSCRIBER_MOVES

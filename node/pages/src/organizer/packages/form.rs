@@ -12,10 +12,12 @@ use marquee_formats::forms::amount::{format_for_input, parse_amount};
 use marquee_formats::forms::series::format_local_minute;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
+use marquee_http::selling::pass_wording::{is_pass, pass_key};
 use marquee_ledger::packages::{
     MAX_DESCRIPTION_CHARS, MAX_NAME_CHARS, OfferPrice, Package, PackageDefinition, PackageKind, PackagePrice,
     RenewalTerms,
 };
+use marquee_ledger::pricing::{PriceList, SaleKind, SalesRules};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, OfficeId, OrganizationId, PackageId, PerformanceId, VenueId};
 use marquee_services::office::{office_level, read_ledger};
@@ -49,6 +51,8 @@ struct PackageFormPage<'f> {
     form: FormView,
     /// The URL that deletes a stored package.
     deletion: Option<String>,
+    delete_label: String,
+    delete_words: String,
     venue: VenueId,
     schedule: &'f Schedule,
 }
@@ -213,6 +217,15 @@ impl PackageForm {
         })
     }
 
+    /// Translates a text about the package. A new one is a pass if none of the offered dates has seats.
+    fn text(&self, key: &str) -> String {
+        let is_pass = match &self.stored {
+            Some(package) => is_pass(&self.organizer.app.selling, package),
+            None => !self.dates.is_empty() && !self.dates.iter().any(PerformanceDetails::has_seats),
+        };
+        self.organizer.localizer.t(pass_key(key, is_pass))
+    }
+
     fn show(&self) -> Result<Response, Problem> {
         let blank = || FormValues::from_pairs([("kind", "series"), ("min_events", "3")]);
         let fields = self.stored.as_ref().map_or_else(blank, |package| self.stored_fields(package));
@@ -222,9 +235,10 @@ impl PackageForm {
     async fn submit(&self, posted: &PostedForm<FormValues>) -> Result<Response, Problem> {
         let mut state = FormState::from_submission(posted);
         let definition = self.parse(&mut state);
-        if state.faulty.is_empty() && state.confirm_warnings(self.describe_date_change(&definition)?) {
+        if state.faulty.is_empty() && state.confirm_warnings(self.warnings(&definition)?) {
             // A repeated submission no longer differs from the stored dates, but must lead to the same page.
-            let keeps_seats = definition.renewal.is_some() || state.fields.contains("confirmed_warnings");
+            let keeps_seats = definition.renewal.is_some()
+                || (self.stored.is_some() && state.fields.contains("confirmed_warnings"));
             let id = self.stored.as_ref().map(|package| package.id);
             let saved =
                 packages::save_package(&self.organizer.context(), posted.idempotency_key(), id, definition)
@@ -236,6 +250,70 @@ impl PackageForm {
             }
         }
         self.organizer.show_rejected_form(&state, &self.build_page(&state))
+    }
+
+    fn warnings(&self, definition: &PackageDefinition) -> Result<Vec<String>, Problem> {
+        let mut warnings = self.describe_date_change(definition)?;
+        // The message about other dates already compares the prices.
+        if warnings.is_empty() {
+            let is_new = |price: &&PackagePrice| {
+                self.stored.as_ref().is_none_or(|package| !package.definition.prices.contains(price))
+            };
+            let new_prices = definition.prices.iter().filter(is_new);
+            warnings.extend(new_prices.filter_map(|price| self.describe_higher_price(definition, price)));
+        }
+        Ok(warnings)
+    }
+
+    /// Returns a warning if single tickets cost less now. For a choice, it compares with the cheapest events.
+    fn describe_higher_price(&self, definition: &PackageDefinition, price: &PackagePrice) -> Option<String> {
+        let chosen =
+            || self.dates.iter().filter(|date| definition.performances.contains(&date.performance.id));
+        let mut singles: Vec<(i64, EventId)> =
+            chosen().filter_map(|date| Some((self.single_price(date, price)?, date.event.id))).collect();
+        let mut needed = definition.performances.len();
+        if let PackageKind::Choice { min_events } = definition.kind {
+            let mut events = BTreeSet::new();
+            singles.sort_unstable();
+            singles.retain(|(_amount, event)| events.insert(*event));
+            needed = min_events.into();
+        }
+        let total: i64 =
+            singles.get(..needed).filter(|_singles| needed > 1)?.iter().map(|single| single.0).sum();
+        let localizer = &self.organizer.localizer;
+        let currency = chosen().next()?.performance.sale.currency;
+        let money = |amount| localizer.format_money(amount, currency);
+        let words = localizer.texts().with2(
+            "season-costs-more",
+            "amount",
+            money(price.amount),
+            "singles",
+            money(total),
+        );
+        (price.amount > total)
+            .then(|| format!("{}: {words}", self.price_label(&price.category, &price.ticket_type)))
+    }
+
+    /// Returns the current price of a single ticket. Like a typed price, it has no fees or added tax.
+    fn single_price(&self, date: &PerformanceDetails, price: &PackagePrice) -> Option<i64> {
+        let performance = self.organizer.app.selling.with_open_tiers(Arc::clone(&date.performance));
+        let categories = date.hall.categories(performance.seat_map_version);
+        let single = performance.sale.prices.iter().find(|single| {
+            categories
+                .get(usize::from(single.category))
+                .is_some_and(|category| category.key == price.category)
+                && performance.sale.concessions.get(usize::from(single.concession))
+                    == Some(&price.ticket_type)
+        })?;
+        let rules = SalesRules { tiers: performance.rules().tiers.clone(), ..SalesRules::default() };
+        let list = PriceList { rules: &rules, ..performance.price_list() };
+        Some(list.ticket_price(single.amount, self.organizer.localizer.now_ms(), SaleKind::Online))
+    }
+
+    fn price_label(&self, category_key: &str, ticket_type: &str) -> String {
+        let category = self.categories.iter().find(|category| category.key == category_key);
+        let name = category.map_or(category_key, |category| &category.name);
+        format!("{name}, {}", self.organizer.localizer.concession_label(ticket_type))
     }
 
     /// States the prices that a stored series would have with other dates, because they need not be the typed ones.
@@ -268,11 +346,9 @@ impl PackageForm {
                 ("before", old),
                 ("singles", money(price.singles)),
             );
-            let category = self.categories.iter().find(|category| category.key == price.category);
-            let category = category.map_or(&price.category, |category| &category.name);
-            messages.push(format!("{category}, {}: {words}", localizer.concession_label(&price.ticket_type)));
+            messages.push(format!("{}: {words}", self.price_label(&price.category, &price.ticket_type)));
         }
-        messages.extend((gains_date && !self.can_delete).then(|| localizer.t("season-date-added")));
+        messages.extend((gains_date && !self.can_delete).then(|| self.text("season-date-added")));
         Ok(messages)
     }
 
@@ -363,7 +439,7 @@ impl PackageForm {
     fn build_page(&self, state: &FormState) -> PackageFormPage<'_> {
         let localizer = &self.organizer.localizer;
         let kinds = vec![
-            FieldOption::new("series", localizer.t("season-kind-series")),
+            FieldOption::new("series", self.text("season-kind-series")),
             FieldOption::new("choice", localizer.t("season-kind-choice")),
         ];
         let about = vec![
@@ -378,7 +454,7 @@ impl PackageForm {
         ];
         let prices = Field {
             grid: Some(self.price_grid()),
-            ..Field::with_kind("prices", "prices", localizer.t("season-price-per-seat"))
+            ..Field::with_kind("prices", "prices", self.text("season-price-per-seat"))
         };
         let current =
             self.stored.as_ref().filter(|_package| !self.current_prices.is_empty()).map(|package| {
@@ -406,11 +482,11 @@ impl PackageForm {
         let deadline = time_field("renew_until", localizer.t("renewals-deadline"))
             .required()
             .shown_when("renewal", &renewing);
-        let renewal = vec![Field::select("renewal", localizer.t("renewals-source"), sources), deadline];
+        let renewal = vec![Field::select("renewal", self.text("renewals-source"), sources), deadline];
         let groups = vec![
             FieldGroup::new(self.venue.facts.name.clone(), about),
-            FieldGroup::new(localizer.t("season-performances"), self.date_fields())
-                .with_hint(localizer.t("season-performances-hint")),
+            FieldGroup::new(self.text("season-performances"), self.date_fields())
+                .with_hint(self.text("season-performances-hint")),
             FieldGroup::new(
                 localizer.t("org-prices"),
                 vec![prices.with_hint(localizer.t("season-prices-hint"))],
@@ -419,7 +495,7 @@ impl PackageForm {
             FieldGroup::new(localizer.t("season-sales-period"), sale)
                 .with_hint(time_zone_hint(localizer, &self.zone)),
             FieldGroup::new(localizer.t("renewals-title"), renewal)
-                .with_hint(localizer.t("renewals-source-hint"))
+                .with_hint(self.text("renewals-source-hint"))
                 .shown_when("kind", &["series"]),
         ];
         let stored = self.stored.as_ref();
@@ -429,9 +505,11 @@ impl PackageForm {
             frame: self.organizer.layout(NavItem::Organize),
             trail: Vec::new(),
             heading: stored
-                .map_or_else(|| localizer.t("season-new"), |package| package.definition.name.clone()),
+                .map_or_else(|| self.text("season-new"), |package| package.definition.name.clone()),
             problem: state.problem_view(),
             deletion: self.can_delete.then(|| format!("{action}/deletion")),
+            delete_label: self.text("season-delete"),
+            delete_words: self.text("season-delete-words"),
             venue: self.venue.id,
             schedule: &self.schedule,
             form: FormView::new(localizer, format!("{action}{}", self.schedule.filter), groups, state)

@@ -10,6 +10,7 @@ use askama::Template;
 use axum::response::Response;
 use futures_util::future::join_all;
 use marquee_http::Problem;
+use marquee_http::selling::pass_wording::is_pass;
 use marquee_ledger::PackageId;
 use marquee_ledger::packages::PackageOffer;
 use marquee_services::selling::{PerformanceDetails, packages};
@@ -86,7 +87,8 @@ fn package_row(organizer: &OrganizerContext, venue: &Venue, offer: &PackageOffer
     let texts = organizer.localizer.texts();
     let definition = &offer.package.definition;
     let mut summary = vec![venue.facts.name.clone()];
-    summary.extend((!offer.dates.is_empty()).then(|| describe_kind(texts, offer)));
+    let is_pass = is_pass(&organizer.app.selling, &offer.package);
+    summary.extend((!offer.dates.is_empty()).then(|| describe_kind(texts, offer, is_pass)));
     PackageRow {
         id: offer.package.id,
         name: definition.name.clone(),

@@ -9,10 +9,12 @@ use marquee_cluster::queries::indexed::Gaps;
 use marquee_formats::order_file::{ROWS_MAX, subscribers};
 use marquee_http::Problem;
 use marquee_http::extract::Id;
+use marquee_http::selling::pass_wording::{is_pass, pass_key};
 use marquee_ledger::packages::AddedDateStatus;
 use marquee_ledger::{OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_services::selling::{packages, renewal_notices};
 use marquee_state::organizations::{Permission, Resource};
+use marquee_texts::Countable;
 
 use super::subscribers::{Subscriber, SubscriberList};
 use super::{LIST_PATH, sample_performance};
@@ -52,6 +54,22 @@ struct SubscribersPage {
     /// One page of the matches.
     list: SubscriberList,
     next: Option<usize>,
+    is_pass: bool,
+}
+
+impl SubscribersPage {
+    fn text(&self, key: &str) -> String {
+        self.frame.texts().t(pass_key(key, self.is_pass)).into_owned()
+    }
+
+    fn count(&self, key: &str, count: impl Countable) -> String {
+        self.frame.texts().count(pass_key(key, self.is_pass), count)
+    }
+
+    /// Translates the key `{prefix}-{word}`.
+    fn word(&self, prefix: &str, word: &str) -> String {
+        self.text(&format!("{prefix}-{word}"))
+    }
 }
 
 struct AddedDateRow {
@@ -108,6 +126,7 @@ pub(crate) async fn show_renewals(
         }),
         done: localizer.texts().try_translate(&format!("renewals-done-{}", query.get("done"))),
         gaps,
+        is_pass: is_pass(context.selling(), package),
         can_edit: organizer.is_allowed(Permission::EditOrders, Resource::Performance(date.performance.id)),
         is_open,
         can_email: is_open && is_public && has_mail,

@@ -210,7 +210,9 @@ impl SubscriberList {
     }
 
     pub(super) fn seat_names(&self, row: &Subscriber) -> Vec<String> {
-        let Some(hall) = &row.hall else { return Vec::new() };
+        let Some(hall) = row.hall.as_ref().filter(|hall| !hall.map.seats.is_empty()) else {
+            return Vec::new();
+        };
         row.seats.iter().map(|(seat, _ticket_type)| format_seat_with_kind(self.texts, hall, *seat)).collect()
     }
 

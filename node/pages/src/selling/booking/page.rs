@@ -6,6 +6,7 @@ use askama::Template;
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
+use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::purchase_details::{ItemState, PurchaseItem};
 use marquee_ledger::Order;
 use marquee_ledger::order::{OrderStatus, PaymentStatus, RefundStatus};
@@ -206,10 +207,12 @@ fn added_date_notices(page_context: &PageContext, order: &Order) -> Result<Vec<P
     bookings.retain(|(added, _date)| {
         !added.buyer.email.is_empty() && added.buyer.email.eq_ignore_ascii_case(&order.buyer.email)
     });
+    let details = page_context.app.selling.performance_details_or_draft(order.performance);
+    let is_pass = details.is_some_and(|details| !details.has_seats());
     let notices = bookings.into_iter().map(|(added, date)| PaymentNotice {
         kind: "",
         title: date.into(),
-        words: texts.t("season-added-words").into_owned(),
+        words: texts.t(pass_key("season-added-words", is_pass)).into_owned(),
         link: Some(NextStepLink {
             href: format!("/bookings/{}?key={}", added.id, guest_tokens::encode(added.secret)),
             name: texts.t("season-added-open"),

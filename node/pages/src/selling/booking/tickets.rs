@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use data_encoding::BASE64;
 use marquee_http::Problem;
 use marquee_http::api::display_text::{format_line_item, seat_label_parts};
+use marquee_http::selling::pass_wording::pass_key;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::ids::TICKETS_PER_ORDER_MAX;
 use marquee_ledger::rules::{Action, Party};
@@ -30,6 +31,8 @@ pub(super) struct TicketView {
     pub(super) qr: Option<String>,
     /// Whether the seat's barcode for a whole series admits in place of the ticket's own code.
     pub(super) is_series: bool,
+    /// The key of the text that refers to that barcode.
+    pub(super) series_hint_key: &'static str,
     /// States the performances to which the series barcode in `qr` admits.
     pub(super) series_scope: Option<String>,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
@@ -76,6 +79,7 @@ impl TicketView {
                 price: texts.money(ticket.place.price, order.currency),
                 qr: shown.map(|code| render_qr(&code.code)),
                 is_series: code.is_some_and(|code| code.is_series),
+                series_hint_key: pass_key("booking-use-series-code", !context.item.performance.has_seats()),
                 series_scope: shown.filter(|code| code.is_series).map(|code| context.series_scope(code)),
                 whose: describe_recipient(texts, ticket, role).filter(|_whose| !shows_offer),
                 restriction,

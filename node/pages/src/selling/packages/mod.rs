@@ -7,6 +7,7 @@ pub(crate) mod seats;
 use std::collections::BTreeSet;
 
 use marquee_http::api::price_text::order_fee_notice;
+use marquee_http::selling::pass_wording::{is_pass, pass_key};
 use marquee_http::{App, Problem};
 use marquee_ledger::packages::{PackageKind, PackageOffer};
 use marquee_ledger::pricing::{FeeScope, SaleKind};
@@ -24,6 +25,7 @@ pub(crate) struct ShopPackage {
     pub(crate) offer: PackageOffer,
     /// The remaining performances, earliest first. Never empty.
     pub(crate) dates: Vec<PerformanceDetails>,
+    pub(crate) is_pass: bool,
 }
 
 impl ShopPackage {
@@ -31,7 +33,8 @@ impl ShopPackage {
     pub(crate) fn new(app: &App, offer: PackageOffer) -> Option<Self> {
         let dates: Vec<_> =
             offer.dates.iter().filter_map(|id| app.selling.performance_details(*id)).collect();
-        (!dates.is_empty()).then_some(Self { offer, dates })
+        let is_pass = is_pass(&app.selling, &offer.package);
+        (!dates.is_empty()).then_some(Self { offer, dates, is_pass })
     }
 
     /// Loads a package that the request's host sells.
@@ -80,10 +83,10 @@ pub(crate) fn min_events(offer: &PackageOffer) -> Option<usize> {
 }
 
 /// Describes what a buyer gets, such as `The same seats at 4 performances`.
-pub(crate) fn describe_kind(texts: Texts, offer: &PackageOffer) -> String {
+pub(crate) fn describe_kind(texts: Texts, offer: &PackageOffer, is_pass: bool) -> String {
     match min_events(offer) {
         Some(count) => texts.count("season-choice-summary", count),
-        None => texts.count("season-series-summary", offer.dates.len()),
+        None => texts.count(pass_key("season-series-summary", is_pass), offer.dates.len()),
     }
 }
 

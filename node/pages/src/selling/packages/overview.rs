@@ -12,6 +12,7 @@ use marquee_http::Problem;
 use marquee_http::api::display_text::format_venue;
 use marquee_http::api::start_text::format_start;
 use marquee_http::extract::Id;
+use marquee_http::selling::pass_wording::pass_key;
 use marquee_ledger::packages::OfferPrice;
 use marquee_ledger::terms::Price;
 use marquee_ledger::{EventId, PackageId, PerformanceId, VenueId};
@@ -41,6 +42,7 @@ pub(crate) struct PackageCard {
     pub(crate) order_fees: Option<String>,
     pub(crate) saving: Option<String>,
     pub(crate) sale_notice: Option<String>,
+    is_pass: bool,
 }
 
 #[derive(Template)]
@@ -82,6 +84,16 @@ struct PriceRow {
 }
 
 impl PackageCard {
+    /// Returns the key of a text about this package.
+    fn text_key(&self, key: &'static str) -> &'static str {
+        pass_key(key, self.is_pass)
+    }
+
+    /// Returns the key of the heading above these cards.
+    pub(crate) fn heading_key(cards: &[Self]) -> &'static str {
+        pass_key("season-tickets", cards.iter().all(|card| card.is_pass))
+    }
+
     /// Returns the cards of a shop's packages at these venues, optionally only of those that still include an event.
     pub(crate) async fn list(
         page_context: &PageContext,
@@ -113,7 +125,8 @@ impl PackageCard {
         Self {
             href: package.path(),
             name: package.name(),
-            summary: describe_kind(texts, offer),
+            summary: describe_kind(texts, offer, package.is_pass),
+            is_pass: package.is_pass,
             venue: format_venue(&package.dates[0]),
             prices: texts.price_range(offer.prices.iter().map(|price| price.amount), offer.package.currency),
             order_fees: highest_order_fees(texts, &package.dates),
@@ -154,11 +167,11 @@ pub(super) fn render(
         events: group_by_event(page_context, package, &query_values(uri, "date")),
         prices: offer.prices.iter().map(|price| price_row(texts, package, price)).collect(),
         price_note: match min_events(offer) {
-            Some(count) => texts.count("season-price-choice", count),
+            Some(count) => texts.count(pass_key("season-price-choice", package.is_pass), count),
             None if offer.dates.len() < definition.performances.len() => {
-                texts.t("season-price-remaining").into_owned()
+                texts.t(pass_key("season-price-remaining", package.is_pass)).into_owned()
             }
-            None => texts.t("season-price-series").into_owned(),
+            None => texts.t(pass_key("season-price-series", package.is_pass)).into_owned(),
         },
     })
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::response::Response;
 use marquee_http::extract::Id;
+use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::basket::MAX_TICKETS;
@@ -199,6 +200,7 @@ impl<'p> Progress<'p> {
     fn show(&self, page_context: &PageContext, problem: Option<&Problem>) -> Result<Response, Problem> {
         let texts = page_context.texts();
         let offer = &self.package.offer;
+        let is_pass = self.package.is_pass;
         let step = self.selections.len() + 1;
         let dates: Vec<&PerformanceDetails> =
             if offer.package.is_series() { self.package.dates.iter().collect() } else { self.steps.clone() };
@@ -207,7 +209,7 @@ impl<'p> Progress<'p> {
             name: self.package.name(),
             action: self.url("/seats", &self.selections),
             back: self.url("", &[]),
-            instructions: texts.with2("season-step", "nth", step, "max", self.steps.len()),
+            instructions: texts.with2(pass_key("season-step", is_pass), "nth", step, "max", self.steps.len()),
             order_fees: highest_order_fees(texts, dates.iter().copied()),
             summary: None,
             other_dates: String::new(),
@@ -218,8 +220,8 @@ impl<'p> Progress<'p> {
             is_seat_move: false,
         };
         if offer.package.is_series() {
-            seats.instructions = texts.t("season-map-series").into_owned();
-            seats.summary = Some(describe_kind(texts, offer));
+            seats.instructions = texts.t(pass_key("season-map-series", is_pass)).into_owned();
+            seats.summary = Some(describe_kind(texts, offer, is_pass));
             seats.other_dates =
                 offer.dates.iter().skip(1).map(ToString::to_string).collect::<Vec<_>>().join(" ");
         } else if let Some(types) = self.required_types() {
