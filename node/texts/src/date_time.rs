@@ -42,6 +42,12 @@ impl FormattedTime {
     pub fn new(at_ms: u64, zone: &TimeZone, now_ms: u64) -> Self {
         Texts::for_language(Language::English).format_time(at_ms, zone, now_ms)
     }
+
+    /// Returns [`text`](Self::text) without the time zone, for readers who work at the venue.
+    #[must_use]
+    pub fn without_zone(&self) -> &str {
+        self.text.strip_suffix(self.zone.as_str()).map_or(self.text.as_str(), str::trim_end)
+    }
 }
 
 type DateFormatter<F> = FixedCalendarDateTimeFormatter<Gregorian, F>;

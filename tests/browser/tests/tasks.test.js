@@ -52,6 +52,16 @@ async function follow(page, name) {
   assert.deepEqual(await page.getByTestId(/^(faults|warnings)$/).allInnerTexts(), [], `after "${name}"`);
 }
 
+/**
+ * Opens the form for a new event.
+ * @param {import("playwright-core").Page} page
+ * @param {"With seats" | "Without seats"} answer
+ */
+async function newEvent(page, answer) {
+  await page.getByRole("button", { name: "New event" }).click();
+  await Promise.all([page.waitForEvent("load"), page.getByRole("link", { name: answer }).click()]);
+}
+
 /** Creates an approved, empty organization with the payout account that `marquee init` requires, and opens its first page. */
 async function newSeller(name) {
   await guest("POST", "/v1/accounts", { ...node.login(name), name });
@@ -243,7 +253,7 @@ async function shownCode(page) {
 test("a club publishes a standing night", async (t) => {
   const { seller, page, wrong, effort } = await newSeller("club");
   await follow(page, "Events");
-  await follow(page, "New standing event");
+  await newEvent(page, "Without seats");
   await fill(page, {
     Title: "Basement Night", Start: `${day(6)}T22:00`, Name: "The Basement", "Street address": "1 Roosevelt Street", City: CITY.city,
     "Postal code": CITY.zip, Capacity: "250", "General admission, Adult": "15",
@@ -282,7 +292,7 @@ test("a theater with a hall publishes six performances with two ticket types and
   const { seller, page, wrong, effort } = await newSeller("theater");
   await addVenue(seller, "theater", ["Main stage"]);
   await follow(page, "Events");
-  await follow(page, "New event");
+  await newEvent(page, "With seats");
   await fill(page, { Title: "Uncle Vanya", "Duration in minutes": "140" });
   await field(page, "Type").selectOption("theatre");
   await follow(page, "Create event");

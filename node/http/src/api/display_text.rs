@@ -7,7 +7,7 @@ use marquee_services::selling::branding::Brand;
 use marquee_services::selling::hall::{HallMap, SeatLabel};
 use marquee_services::selling::{LegalSeller, PerformanceDetails};
 use marquee_state::catalog::entity::{Performance, TermsOfSale, VenueDetails};
-use marquee_texts::{FormattedTime, Texts};
+use marquee_texts::{FormattedTime, Language, Texts};
 
 use crate::selling::pass_wording::pass_key;
 
@@ -15,7 +15,8 @@ use crate::selling::pass_wording::pass_key;
 pub struct LineItem {
     /// The seat or area.
     pub place: String,
-    /// Concession, price category, and any wheelchair space, companion seat or restricted view.
+    /// Concession, price category, and any wheelchair space, companion seat or restricted view. A category that has
+    /// the name of the area is left out.
     pub kind: String,
     /// The formatted price.
     pub price: String,
@@ -25,12 +26,13 @@ pub struct LineItem {
 pub fn format_line_item(texts: Texts, hall: &HallMap, sale: &TermsOfSale, priced: &PricedSeat) -> LineItem {
     let concession = sale.concessions.get(usize::from(priced.concession));
     let concession = concession.map_or_else(String::new, |key| texts.word("concession", key));
+    let place = format_seat(texts, hall, priced.place);
     let none = String::new();
-    let category =
-        hall.map.categories.get(usize::from(priced.category)).map_or(&none, |category| &category.name);
+    let category = hall.map.categories.get(usize::from(priced.category)).map(|category| &category.name);
+    let category = category.filter(|name| **name != place).unwrap_or(&none);
     let seat_kind = format_seat_kind(texts, hall, priced.place).unwrap_or_default();
     LineItem {
-        place: format_seat(texts, hall, priced.place),
+        place,
         kind: [&concession, category, &seat_kind, &restricted_view_notice(texts, hall, priced.place)]
             .into_iter()
             .filter(|words| !words.is_empty())
@@ -210,8 +212,22 @@ pub fn format_venue(showing: &PerformanceDetails) -> String {
     format!("{}, {}", showing.venue.facts.name, showing.venue.facts.city)
 }
 
-/// Returns the hall's name, or an empty string if it equals the venue's name.
+/// Returns the hall's name, or an empty string if it adds nothing to the venue's name.
 pub fn distinct_hall_name(showing: &PerformanceDetails) -> String {
     let name = &showing.hall.name;
-    if *name == showing.venue.facts.name { String::new() } else { name.clone() }
+    if is_distinct_hall(&showing.venue.facts.name, name) { name.clone() } else { String::new() }
+}
+
+/// Formats the names of a venue and a hall as `Music Hall, Studio`, without a hall name that adds nothing.
+#[must_use]
+pub fn format_venue_and_hall(venue: &str, hall: &str) -> String {
+    if is_distinct_hall(venue, hall) { format!("{venue}, {hall}") } else { venue.to_owned() }
+}
+
+/// A hall that was created with an event is named after its only area, which the tickets show already.
+fn is_distinct_hall(venue: &str, hall: &str) -> bool {
+    /// The German name of such a hall up to version 0.1.1.
+    const EARLIER_DEFAULT: &str = "Stehplatz";
+    let is_default = |language| Texts::for_language(language).t("form-standing-area") == hall;
+    hall != venue && hall != EARLIER_DEFAULT && !Language::ALL.into_iter().any(is_default)
 }

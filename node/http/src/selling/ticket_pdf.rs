@@ -302,11 +302,11 @@ impl TicketPrintContext<'_> {
                 seat_label_parts(seat).map(|(key, value)| self.labeled_field(key, value)).into()
             }),
             SeatOrArea::Area(area) => self.hall.area(area).map_or_else(Vec::new, |(area, _section)| {
-                let choice = self.texts.t("printed-free-choice");
-                vec![
-                    self.labeled_field("printed-area", &area.name),
-                    self.labeled_field("printed-seat", &choice),
-                ]
+                let mut fields = vec![self.labeled_field("printed-area", &area.name)];
+                if self.showing.has_seats() {
+                    fields.push(self.labeled_field("printed-seat", &self.texts.t("printed-free-choice")));
+                }
+                fields
             }),
         }
     }

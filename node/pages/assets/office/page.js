@@ -23,7 +23,7 @@ document.getElementById("box-office-node")?.append(boxOfficeNode(office));
 venueMembers(office.id, "clerk");
 venueMembers(office.id, "scanner");
 doorRules(office, undefined, showPerformance);
-document.getElementById("branches").append(branches(office, showPerformance));
+document.getElementById("branches")?.append(branches(office, showPerformance));
 if (performanceList) {
   performanceList.value = nextDate(office, dates).id;
   performanceList.disabled = false;
@@ -39,7 +39,7 @@ function showPerformance() {
   document.getElementById("performance-details").replaceChildren(
     doorCount(office, date),
     ...(date.has_accessible_seats ? [heading(t("door-accessible")), accessibleSeats(office, date)] : []),
-    heading(t("office-allotments")), allotments(office, date),
+    ...("seats" in performanceList.selectedOptions[0].dataset ? [heading(t("office-allotments")), allotments(office, date)] : []),
     heading(t("office-date-rules")), doorRules(office, date.id),
   );
 }

@@ -19,6 +19,7 @@ use serde::Deserialize;
 use crate::catalog::event_card::EventCard;
 use crate::catalog::images::ImageView;
 use crate::catalog::performer::find_portrait;
+use crate::web::formatting::type_label;
 use crate::web::visit::{
     NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to, safe_redirect_path,
 };
@@ -187,7 +188,7 @@ impl FollowedItemRow {
         };
         Self {
             follow: FollowButton::new(what, &name, std::slice::from_ref(what)),
-            kind: texts.word("kind", kind),
+            kind: type_label(texts, "kind", kind),
             page,
             next: next.map(|listed| EventCard::new(app, catalog, texts, &listed, now_ms)),
         }

@@ -24,6 +24,7 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
 use super::event::showtimes::{ShowtimeButton, shared_price_notice};
+use crate::web::formatting::type_label;
 use crate::web::visit::{PageContext, render_template};
 use crate::{web::assets, web::style_sheets};
 
@@ -143,7 +144,7 @@ fn accent_sheet(palette: Palette) -> String {
 impl EmbeddedEvent {
     fn new(app: &App, texts: Texts, event: &Event, venue: &Venue, platform_url: &str) -> Self {
         let facts = [
-            Some(texts.word("kind", event.facts.kind.word())),
+            Some(type_label(texts, "kind", event.facts.kind.word())).filter(|label| !label.is_empty()),
             event.facts.duration_min.map(|minutes| texts.with("only-minutes", "minutes", minutes)),
             Some(event.facts.age_rating.clone()).filter(|rating| !rating.is_empty()),
         ];

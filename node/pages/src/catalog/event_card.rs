@@ -15,6 +15,7 @@ use marquee_texts::{FormattedTime, Texts};
 
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::event_sale_notice;
+use crate::web::formatting::type_label;
 
 /// Maximum number of upcoming performances counted for a card. Beyond it, the card shows "more than" this
 /// number.
@@ -79,7 +80,7 @@ impl EventCard {
             next.and_then(|next| Some((next, spread.public_availability(next, now_ms).starting_price()?)));
         Self {
             href: format!("{}{query}", shop.event_path(catalog, &listed.event)),
-            kind: texts.word("kind", facts.kind.word()),
+            kind: type_label(texts, "kind", facts.kind.word()),
             title: facts.title.clone(),
             when: next.map(|next| {
                 format_start(texts, next.schedule.starts_at_ms, &catalog.time_zone(next.venue), now_ms)

@@ -19,6 +19,7 @@ use crate::catalog::images::ImageView;
 use crate::catalog::timetable::{Timetable, TimetableScope};
 use crate::selling::gift_card_shop::card_shop_path;
 use crate::selling::packages::overview::PackageCard;
+use crate::web::formatting::type_label;
 use crate::web::visit::{NavItem, PageContext, PageLayout, redirect_to};
 
 /// Events per page.
@@ -144,7 +145,7 @@ pub(crate) async fn show_venue(
             && catalog.card_products(id).any(|(_id, product)| product.is_on_sale);
         VenuePage {
             frame: page_context.shop_layout(NavItem::Elsewhere, &shop, &path),
-            kind: texts.word("venue", venue.facts.kind.word()),
+            kind: type_label(texts, "venue", venue.facts.kind.word()),
             house: VenueSummary::new(&shop, venue),
             venues: venues
                 .iter()

@@ -178,7 +178,7 @@ fn describe_seats(
 }
 
 /// Returns a line for each seat, and one for all tickets of a standing area.
-fn count_seats(seats: &[String]) -> Vec<String> {
+pub(crate) fn count_seats(seats: &[String]) -> Vec<String> {
     let lines = seats.chunk_by(|seat, next| seat == next).map(|equal| match equal.len() {
         1 => equal[0].clone(),
         count => format!("{count} × {}", equal[0]),

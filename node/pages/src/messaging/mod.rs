@@ -1,7 +1,7 @@
 //! The content of e-mails, SMS and push messages, and the pages for choosing which to receive.
 
 mod email_branding;
-mod email_dates;
+pub(crate) mod email_dates;
 pub mod emails;
 mod embedded_tickets;
 mod gift_card_refunds;

@@ -12,7 +12,7 @@ use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
 use crate::messaging::email_branding::EmailBranding;
-use crate::messaging::email_dates::{DateBlock, EmailDates};
+use crate::messaging::email_dates::{DateBlock, EmailDates, count_seats};
 use crate::messaging::emails::EmailContent;
 
 /// Returns `None` if the reservation can no longer be paid, or if its link now belongs to another recipient.
@@ -48,7 +48,9 @@ pub(super) async fn compose_payment_link(
         let date = details_of(hold)?;
         let hall = app.selling.seat_map(&date.performance)?;
         let mut lines = vec![title_with_formats(texts, &date)];
-        lines.extend(hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)));
+        let seats: Vec<String> =
+            hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect();
+        lines.extend(count_seats(&seats));
         let heading = format_start(texts, date.performance.schedule.starts_at_ms, &date.zone, 0).text;
         blocks.push(DateBlock { heading, lines, note: None });
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use marquee_http::api::display_text::{format_line_item, format_order_refund_terms};
 use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
 use marquee_http::{App, Problem};
+use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::order::TicketStatus;
 use marquee_ledger::pricing::LineKind;
 use marquee_services::selling::PerformanceDetails;
@@ -175,7 +176,14 @@ fn ticket_rows(texts: Texts, item: &PurchaseItem, hall: &HallMap) -> Vec<Summary
             lines.find(|line| matches!(line.kind, LineKind::Ticket(_)) && line.ticket() == Some(index));
         let price = ticket.place.price + line.map_or(0, |line| line.discount);
         let labels = format_line_item(texts, hall, &item.performance.performance.sale, &ticket.place);
-        let kind = if item.date.is_some() { labels.kind } else { labels.place };
+        let is_area = matches!(ticket.place.place, SeatOrArea::Area(_));
+        let kind = if item.date.is_none() {
+            labels.place
+        } else if is_area && hall.map.categories.len() > 1 {
+            format!("{}, {}", labels.kind, labels.place)
+        } else {
+            labels.kind
+        };
         *counts.entry((Reverse(price), kind)).or_default() += 1;
     }
     let rows = counts.into_iter().map(|((Reverse(price), kind), count)| SummaryRow {

@@ -10,11 +10,11 @@ use marquee_http::{App, Problem};
 use marquee_ledger::{AccountId, EventId, OrderId, PerformanceId, VenueId};
 use marquee_services::access::is_allowed;
 use marquee_services::catalog::CatalogWriter;
-use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::OrderRole;
+use marquee_services::selling::{PerformanceDetails, has_seats};
 use marquee_state::accounts::Role;
-use marquee_state::catalog::entity::{Event, Venue};
+use marquee_state::catalog::entity::{Event, Performance, Venue};
 use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission, Resource};
 use marquee_texts::FormattedTime;
 
@@ -193,5 +193,21 @@ impl OrganizerContext {
     /// Returns whether the caller sees the data of all organizers.
     pub(super) fn is_operator(&self) -> bool {
         self.caller.claims().is_some_and(|signed| signed.roles.contains(Role::Operator))
+    }
+
+    /// Returns whether to offer seat tools for an event: it has a performance with seats, or none yet.
+    pub(super) fn event_has_seats(&self, id: EventId) -> bool {
+        let catalog = self.app.replica.catalog_cache().read();
+        let is_seated = |performance: &Arc<Performance>| {
+            catalog.hall(performance.hall).is_some_and(|hall| has_seats(hall, performance.seat_map_version))
+        };
+        catalog.performance_count(id) == 0 || catalog.performances_of(id).any(is_seated)
+    }
+
+    /// Returns whether to offer seat tools for a venue: it has a hall with seats, or none yet.
+    pub(super) fn venue_has_seats(&self, id: VenueId) -> bool {
+        let catalog = self.app.replica.catalog_cache().read();
+        let mut halls = catalog.halls_of(id).peekable();
+        halls.peek().is_none() || halls.any(|hall| has_seats(hall, hall.latest_map_version()))
     }
 }

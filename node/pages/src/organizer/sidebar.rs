@@ -105,10 +105,6 @@ const ORGANIZER_SECTIONS: &[Section] = &[
         pages: &[
             page("/organizer/analytics", "sales-title", "analytics-link"),
             page("/organizer/accounting", "accounting-title", "accounting-link"),
-            page("/organizer/accounting/balances", "staff-balances", "nav-balances"),
-            page("/organizer/accounting/statement-entries", "staff-statements", "nav-statements"),
-            page("/organizer/accounting/summary", "staff-daily-summary", "nav-daily-summary"),
-            page("/organizer/account-mapping", "mapping-title", "nav-mapping"),
         ],
     },
     Section {
@@ -116,7 +112,7 @@ const ORGANIZER_SECTIONS: &[Section] = &[
         icon: SETTINGS_ICON,
         pages: &[
             page("/organizer/settings", "staff-general", "settings-link"),
-            page(TERMS, "rules-title", "nav-terms"),
+            page(TERMS, "rules-short", "nav-terms"),
             page("/organizer/storefront", "storefront-title", "nav-storefront"),
             page("/organizer/logo", "brand-logo", "nav-logo"),
             page("/organizer/host-name", "host-title", "nav-host-name"),
@@ -275,6 +271,7 @@ fn containing_page(path: &str) -> Option<&'static Page> {
         ["organizer", "venues", _, "office" | "reports" | "balances" | "documents", ..] => BOX_OFFICE,
         ["organizer", "venues", _, "gift-cards", ..] => "/organizer/gift-cards",
         ["organizer", "orders", _, "customer"] => "/organizer/customers",
+        ["organizer", "account-mapping"] => "/organizer/accounting",
         ["operator"] => "/operator/cluster",
         ["operator", "seller-payments"] => "/operator/seller-balances",
         _ => path,
@@ -299,6 +296,8 @@ mod tests {
             ("/organizer/orders/ord_1", Some("/organizer/orders")),
             ("/organizer/halls/{id}", Some("/organizer/venues")),
             ("/organizer/venues/{id}/office", Some(BOX_OFFICE)),
+            ("/organizer/accounting/balances", Some("/organizer/accounting")),
+            ("/organizer/account-mapping", Some("/organizer/accounting")),
             ("/support/accounts", Some("/support/accounts")),
             ("/operator", Some("/operator/cluster")),
             ("/operator/seller-payments", Some("/operator/seller-balances")),

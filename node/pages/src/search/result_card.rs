@@ -13,6 +13,7 @@ use marquee_texts::{FormattedTime, Texts};
 use crate::catalog::event_card::{first_with_tickets, no_dates_note};
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::{SaleState, availability_note};
+use crate::web::formatting::type_label;
 
 /// Maximum number of an event's performances among which its lowest price is sought.
 const PERFORMANCES_MAX: usize = 60;
@@ -110,7 +111,7 @@ impl ResultCard {
             class: item.class,
             picture,
             is_promoted: item.is_promoted,
-            kind: texts.word("kind", item.kind),
+            kind: type_label(texts, "kind", item.kind),
             age_rating: event.map_or_else(String::new, |event| event.facts.age_rating.clone()),
             title: split_highlights(item.title),
             people: texts.list(&item.performers),

@@ -216,10 +216,13 @@ impl LineView {
             }
             let item = format_line_item(texts, &hall, sale, seat);
             let price = texts.money(price_before_discount(hold, index), sale.currency);
-            // An area's price category often has the area's name.
-            let kind =
-                item.kind.strip_suffix(format!(", {}", item.place).as_str()).unwrap_or(&item.kind).to_owned();
-            TicketRow { place: item.place, kind, price, type_field: type_field(line, index), types }
+            TicketRow {
+                place: item.place,
+                kind: item.kind,
+                price,
+                type_field: type_field(line, index),
+                types,
+            }
         };
         let hall_name = distinct_hall_name(details);
         let venue = format_venue(details);

@@ -20,6 +20,7 @@ use marquee_services::selling::waitlist_offers::ConfirmationToken;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
+use crate::messaging::email_dates::count_seats;
 use crate::selling::party_form::PartyForm;
 use crate::selling::seat_selection::show_rejected_form;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, redirect_to};
@@ -208,8 +209,9 @@ pub(crate) fn describe_offer(
 ) -> Result<Vec<String>, Problem> {
     let (hall, now_ms) = (app.selling.seat_map(&details.performance)?, app.now_ms());
     let deadline_ms = offer_deadline_ms(hold, details.performance.schedule.starts_at_ms, now_ms);
-    let mut lines: Vec<String> =
+    let seats: Vec<String> =
         hold.places.iter().map(|seat| format_seat_with_kind(texts, &hall, seat.place)).collect();
+    let mut lines = count_seats(&seats);
     lines.push(texts.with(
         "waitlist-total",
         "total",

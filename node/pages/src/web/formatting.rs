@@ -1,5 +1,6 @@
-//! English formatting of times and keys for feeds and structured data, and countdown formatting.
+//! English formatting of times and keys for feeds and structured data, and small formats that several pages share.
 
+use marquee_texts::Texts;
 pub(crate) use marquee_texts::{FormattedTime, to_sentence_case as title};
 
 /// Formats a countdown as `4:05`, or as `11:04:05` from one hour.
@@ -9,6 +10,11 @@ pub(crate) fn format_countdown(ms: u64) -> String {
         (0, minutes, seconds) => format!("{minutes}:{seconds:02}"),
         (hours, minutes, seconds) => format!("{hours}:{minutes:02}:{seconds:02}"),
     }
+}
+
+/// Returns the label above the name of an event (`prefix` is `kind`) or a venue (`venue`). The type "other" has none.
+pub(crate) fn type_label(texts: Texts, prefix: &str, word: &str) -> String {
+    if word == "other" { String::new() } else { texts.word(prefix, word) }
 }
 
 /// Escapes a value for a URL's query or a cookie.

@@ -69,7 +69,7 @@ async fn chargeback_is_reported_to_buyer_and_organizer() {
     change_and_reconcile(&show, &order, "dispute", &json!({"status": "lost"})).await;
     wait_for_email(&catcher, BUYER, "Cancelled after a chargeback: Harbour Lights").await;
     let text = wait_for_email(&catcher, OWNER, "Dispute decided for the buyer: Harbour Lights").await;
-    assert!(text.contains("$45.00") && text.contains("released their seats"), "{text}");
+    assert!(text.contains("$45.00") && text.contains("released them for sale"), "{text}");
 
     change_and_reconcile(&show, &order, "dispute", &json!({"status": "won"})).await;
     let subject = "Your new tickets: Harbour Lights";

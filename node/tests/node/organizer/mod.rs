@@ -16,6 +16,7 @@ mod price_lists;
 mod reschedule_and_cancel;
 mod sales;
 mod sales_rules;
+mod seat_words;
 mod standing_events;
 mod venues_and_events;
 mod waiting_room;

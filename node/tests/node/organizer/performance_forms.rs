@@ -141,7 +141,7 @@ async fn performance_form_validates_amounts_and_times_per_field() {
     // The edit form shows the stored prices and saves changes to them.
     let at = format!("/organizer/performances/{id}/edit");
     let edit = browser.get(&at).await;
-    assert_page(&edit, 200, "Times, prices and terms");
+    assert_page(&edit, 200, "Edit performance");
     assert!(body_text(&edit).contains("name=\"price-0-0\" value=\"45.50\""), "{}", body_text(&edit));
     let (version, map) = (field_value(&edit, "version"), field_value(&edit, "seat_map_version"));
     let dearer = override_fields(

@@ -65,6 +65,31 @@ async fn one_form_publishes_a_night_and_later_nights_reuse_its_place() {
 }
 
 #[tokio::test]
+async fn a_museum_continues_to_its_time_slots_and_gets_no_label() {
+    let show = Box::pin(SalesFixture::open()).await;
+    let mut browser = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);
+    let form = browser.get(PATH).await;
+    let fields = [NIGHT.as_slice(), PLACE.as_slice(), &[("kind", "other"), ("repeat", "yes")]].concat();
+    let refused =
+        submit(&mut browser, &form, PATH, &override_fields(&fields, &[("venue_kind", "zoo")])).await;
+    assert_eq!(invalid_fields(&refused)[0], "venue_kind");
+    let response = submit(&mut browser, &form, PATH, &fields).await;
+    let details = show.house.app.selling.performance_details(published(&show, &response)).unwrap();
+    let event = format!("/organizer/events/{}", details.event.id);
+    assert_eq!(expect_redirect(&response), format!("{event}/series"));
+    for path in [event.clone(), "/organizer/venues".to_owned(), format!("/venues/{}", details.venue.id)] {
+        let page = browser.get(&path).await;
+        assert!(body_text(&page).contains("<p class=\"eyebrow\"></p>"), "{path}");
+    }
+
+    // One date needs no filter or bulk actions.
+    let page = browser.get(&event).await;
+    let tools = ["dates-filter", "bulk-selected", "form=\"bulk\""];
+    assert_eq!(tools.map(|tool| body_text(&page).contains(tool)), [false; 3]);
+    show.close().await;
+}
+
+#[tokio::test]
 async fn capacity_changes_for_one_night_and_covers_its_held_tickets() {
     let show = Box::pin(SalesFixture::open()).await;
     let mut browser = signed_in_browser(&show.house, STRANGER, &[Role::Organizer]);

@@ -90,7 +90,7 @@ async fn party_of_four_buys_the_seats_that_another_party_declined() {
     assert!(show.get(&entry, &[("x-waitlist-token", &ann)]).await.json()["offer"]["hold_id"].is_string());
     let list = Box::pin(organizer_browser(&show.house).get(&format!("/organizer{page}/waitlist"))).await;
     let rows: Vec<&str> = body_text(&list).split("data-testid=\"party\"").skip(1).collect();
-    assert!(rows[0].contains("ann@example.com") && rows[0].contains("Seats held until"), "{rows:?}");
+    assert!(rows[0].contains("ann@example.com") && rows[0].contains("Tickets held until"), "{rows:?}");
     assert!(rows[1].contains("bob@example.com") && rows[1].contains(">Waiting</td>"), "{rows:?}");
     let decline = format!("/waitlist/{}", show.performance);
     let offer = browser.get(&format!("{decline}?token={ann}")).await;

@@ -7,4 +7,4 @@ aid-wheelchair = Rollstuhlplätze
 search-accessibility = Barrierefreiheit
 search-accessibility-any = Beliebig
 org-accessibility = Barrierefreiheit
-org-accessibility-hint = Was diese Vorstellung für alle bietet, die es brauchen. Rollstuhlplätze gehören zum Saal.
+org-accessibility-hint = Die barrierefreien Angebote bei dieser Vorstellung.

@@ -1,6 +1,7 @@
 # The export for accounting programs, and its account mapping.
 
 daily-summary-title = Tagessummen für DATEV, Xero oder QuickBooks
+daily-summary-link = Tagessummen
 daily-summary-unmapped = Ordnen Sie zuerst diese Konten zu
 daily-summary-files-hint = Importieren Sie jeden Tag nur einmal und erst nach seinem Ende. Beträge werden nicht umgerechnet: Importieren Sie eine Datei nur in eine Buchhaltung in derselben Währung.
 daily-summary-import-none = Wählen Sie Ihr Buchhaltungsprogramm in der Kontenzuordnung.

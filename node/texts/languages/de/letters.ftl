@@ -10,8 +10,8 @@ letter-unpaid-words = Ihre Zahlung ist nicht zustande gekommen, deshalb haben Si
 letter-cancelled = Tickets storniert: { $title }
 # $places: sections, rows and seats.
 letter-kept = Sie behalten: { $places }.
-email-your-seats = Ihre Plätze:
-email-seats-on-date = Plätze an diesem Termin:
+email-your-seats = Ihre Tickets:
+email-seats-on-date = Tickets an diesem Termin:
 email-seat-transferred = { $seat } (übertragen)
 email-other-dates = { $count ->
     [one] Ihre Tickets für den anderen Termin bleiben gültig.

@@ -67,20 +67,20 @@ org-halls = { $count ->
    *[other] { $count } Säle
 }
 org-places = { $count ->
-    [one] Ein Platz
-   *[other] { $count } Plätze
+    [one] Kapazität 1
+   *[other] Kapazität { $count }
 }
 org-halls-title = Säle
 org-hall = Saal
 org-hall-new = Neuer Saal
 org-no-halls = Es gibt noch keinen Saal. Zeichnen Sie den ersten.
-org-needs-hall = Zuerst brauchen Sie einen Saal mit Plätzen.
+org-needs-hall = Zuerst brauchen Sie einen Saal.
 org-seats = Sitzplätze
 org-standing = Stehplätze
 org-capacity = Kapazität
 org-categories = Preiskategorien
 org-category = Preiskategorie
-org-edit-seat-map = Saalplan bearbeiten
+org-edit-hall = Saal bearbeiten
 
 org-event-new = Neue Veranstaltung
 org-event-make = Veranstaltung anlegen
@@ -156,7 +156,7 @@ org-prices = Preise
 
 org-performance-new = Neuer Termin
 org-performance-make = In den Verkauf geben
-org-performance-edit = Zeiten, Preise und Bedingungen
+org-performance-edit = Termin bearbeiten
 org-performance-delete = Termin entfernen
 org-performance-delete-words = Niemand hat Tickets dafür, also kann er endgültig entfernt werden.
 org-performances-made = { $count ->
@@ -207,11 +207,11 @@ org-series-count = { $count ->
    *[other] { $count } Termine würden angelegt
 }
 org-shares-hall = Andere Vorstellungen zur selben Zeit
-org-shares-hall-hint = Für einen Saal, den sich mehrere Vorstellungen mit Absicht teilen: Jeder Platz wird für jede davon verkauft.
+org-shares-hall-hint = Nur für Vorstellungen, die sich mit Absicht einen Saal teilen. Jede verkauft seine volle Kapazität.
 org-shares-hall-yes = Sie teilen sich den Saal
 org-hall-twice = { $count ->
-    [one] An einem Termin ist zur selben Zeit noch etwas anderes im Saal. Jeder Platz wird zweimal verkauft.
-   *[other] An { $count } Terminen ist zur selben Zeit noch etwas anderes im Saal. Jeder Platz wird zweimal verkauft.
+    [one] An einem Termin ist zur selben Zeit noch etwas anderes im Saal. Der Saal wird zweimal verkauft.
+   *[other] An { $count } Terminen ist zur selben Zeit noch etwas anderes im Saal. Der Saal wird zweimal verkauft.
 }
 org-series-taken = { $count ->
     [one] Ein Termin würde sich in diesem Saal mit einem anderen überschneiden
@@ -244,8 +244,8 @@ org-minutes-before-hint = 0: zum Beginn.
 
 org-now = Jetzt gerade
 org-admissions = Einlass
-org-checked-in = Eingelassen
-org-not-checked-in = Nicht eingelassen
+org-admitted = Eingelassen
+org-not-arrived = Nicht erschienen
 org-inside = Jetzt im Haus
 org-by-category = Nach Preiskategorie
 org-refunds-failed = { $count ->
@@ -269,8 +269,8 @@ org-call-off = Termin absagen
 org-call-off-words = Es wird nichts mehr verkauft, und alle bekommen alles zurück, was auch immer vereinbart war. Das lässt sich nicht rückgängig machen.
 org-call-off-follow-up = Sie können den Gästen auch danach noch schreiben. Reservierungen bleiben mit Telefonnummer auf der Seite des Termins, damit Sie dort anrufen können.
 org-call-off-unpaid-baskets = { $count ->
-    [one] { $count } unbezahlter Kauf per Überweisung enthält weitere Vorstellungen. Er endet ganz: Auch diese Plätze werden freigegeben und müssen neu bestellt werden.
-   *[other] { $count } unbezahlte Käufe per Überweisung enthalten weitere Vorstellungen. Sie enden ganz: Auch diese Plätze werden freigegeben und müssen neu bestellt werden.
+    [one] { $count } unbezahlter Kauf per Überweisung enthält weitere Vorstellungen. Er endet ganz: Auch diese Tickets werden freigegeben und müssen neu bestellt werden.
+   *[other] { $count } unbezahlte Käufe per Überweisung enthalten weitere Vorstellungen. Sie enden ganz: Auch diese Tickets werden freigegeben und müssen neu bestellt werden.
 }
 org-reservations = Reservierungen
 org-call-off-reason-hint = Das lesen die Käufer.
@@ -429,6 +429,10 @@ org-history-used-freed = { $count ->
 org-history-used-kept = { $count ->
     [one] Ein benutztes Ticket wurde zurückgenommen. Nummerierte Plätze blieben gesperrt.
    *[other] { $count } benutzte Tickets wurden zurückgenommen. Nummerierte Plätze blieben gesperrt.
+}
+org-history-used = { $count ->
+    [one] Ein benutztes Ticket wurde zurückgenommen.
+   *[other] { $count } benutzte Tickets wurden zurückgenommen.
 }
 org-history-transfer-offered = Weitergabe angeboten: { $seat }
 org-history-transfer-accepted = Weitergabe angenommen: { $seat }

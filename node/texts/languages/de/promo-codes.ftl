@@ -1,6 +1,6 @@
 # The organizer's promo codes page.
 promo-title = Aktionscodes
-promo-lead = Gewähren Sie Rabatte, öffnen Sie einen Vorverkauf oder schalten Sie versteckte Ticketarten und zurückgehaltene Plätze frei.
+promo-lead = Gewähren Sie Rabatte, öffnen Sie einen Vorverkauf oder schalten Sie versteckte Tickets frei.
 promo-partial = Eine Spielstätte hat nicht geantwortet. Ihre begrenzten Codes und Einlösungen fehlen hier.
 promo-csv = Alle Codes herunterladen (CSV)
 promo-xlsx = Alle Codes herunterladen (Excel)

@@ -1,6 +1,5 @@
 # The organizer's forms for tax, fees and the other sales rules.
 
-rules-title = Preise und Verkaufsregeln
 rules-short = Preise und Regeln
 rules-saved = Gespeichert. Bestehende Bestellungen behalten ihre Preise.
 rules-not-saved = Dies ist eine Vorschau. Ihre Änderungen sind noch nicht gespeichert.
@@ -58,7 +57,7 @@ rules-cheapest-hint = Die günstigsten zuerst. Leer oder 0 ermäßigt alle Ticke
 rules-partial-returns = Käufer dürfen einzelne Tickets stornieren
 rules-add-ons = Zusatzartikel
 rules-add-ons-add = Zusatzartikel hinzufügen
-rules-add-ons-hint = Ein Artikel, der mit Tickets verkauft wird, etwa ein Programmheft oder ein Parkplatz.
+rules-add-ons-hint = Ein Artikel, der mit Tickets verkauft wird, etwa ein Programmheft oder ein Parkticket.
 rules-unit-price = Stückpreis
 rules-max-per-order = Höchstzahl pro Bestellung
 rules-max-per-order-hint = Ohne Angabe gilt 10.
@@ -99,7 +98,7 @@ rules-fault-percent = Geben Sie einen Prozentsatz von 0 bis 100 mit höchstens v
 rules-fault-tier-end = Geben Sie entweder einen Endzeitpunkt oder die Stunden vor Beginn ein. Mit einer Ticketzahl kann beides leer bleiben.
 rules-fault-tier-discount = Geben Sie genau eines ein: Prozentsatz, Rabatt pro Ticket oder Festpreis.
 rules-fault-default-hidden = Der erste Tarif ist der Normalpreis und kann keinen Code erfordern.
-rules-fault-currency-change = Um die Währung zu ändern, entfernen Sie zuerst die Beträge unter „Preise und Verkaufsregeln“.
+rules-fault-currency-change = Um die Währung zu ändern, entfernen Sie zuerst die Beträge unter „Preise und Regeln“.
 
 # Warnings about terms that are probably a mistake.
 
@@ -127,7 +126,7 @@ rules-stock = Bestand
 rules-stock-title = Begrenzte Frühbucherpreise und Zusatzartikel
 rules-stock-count = { $sold } verkauft, { $held } reserviert, { $left } verfügbar
 rules-types = Tarife und Preise
-rules-by-category = Preise nach Platzkategorie
+rules-by-category = Preise nach Kategorie
 rules-cancellation = Stornierung und Umtausch
 rules-exchanges-refused = Käufer dürfen Tickets nicht umtauschen
 rules-inherit = Vorgabe übernehmen

@@ -13,7 +13,7 @@ sort-date = Früheste zuerst
 sort-distance = Nächste zuerst
 sort-price = Günstigste zuerst
 sort-rating = Bestbewertete zuerst
-with-free-places = Mit freien Plätzen
+with-free-places = Ausverkauftes ausblenden
 apply = Anwenden
 search-understood = Verstanden:
 search-did-you-mean = Meinten Sie [{ $words }]?
@@ -32,8 +32,8 @@ see-whats-on = Zum Programm
 more-results = Weitere Treffer
 sold-out = Ausverkauft
 places-left = { $count ->
-    [one] Noch { $count } Platz
-   *[other] Noch { $count } Plätze
+    [one] Noch { $count } Ticket
+   *[other] Noch { $count } Tickets
 }
 within = { $place }, Umkreis { $distance }
 near-you = in Ihrer Nähe

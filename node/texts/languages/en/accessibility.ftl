@@ -7,4 +7,4 @@ aid-wheelchair = Wheelchair spaces
 search-accessibility = Accessibility
 search-accessibility-any = Any
 org-accessibility = Accessibility
-org-accessibility-hint = The access services at this performance. Wheelchair spaces are set in the seat map.
+org-accessibility-hint = The access services at this performance.

@@ -1,6 +1,7 @@
 # The export for accounting programs, and its account mapping.
 
 daily-summary-title = Daily summary for Xero, QuickBooks or DATEV
+daily-summary-link = Daily summary
 daily-summary-unmapped = Map these accounts first
 daily-summary-files-hint = Import each day only once, after it is over. Amounts are not converted, so import a file only into books in its currency.
 daily-summary-import-none = Choose your accounting program in the account mapping.

@@ -13,7 +13,7 @@ for-developers = For developers
 promise = You see the total with all fees before you pay.
 # $age: how long ago, such as "12 seconds".
 stale = Last updated { $age } ago. Availability may have changed, and some bookings may not be possible right now.
-site-description = Tickets for theater, concerts, movies and sports. Pick your seats on a live map.
+site-description = Tickets for theater, concerts, movies, sports and museums.
 search = Search
 search-everything = Everything
 more-menu = More

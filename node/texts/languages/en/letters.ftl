@@ -10,8 +10,8 @@ letter-unpaid-words = Your payment did not go through, so no tickets were issued
 letter-cancelled = Tickets canceled: { $title }
 # $places: sections, rows and seats.
 letter-kept = Still valid: { $places }.
-email-your-seats = Your seats:
-email-seats-on-date = Seats on this date:
+email-your-seats = Your tickets:
+email-seats-on-date = Tickets on this date:
 email-seat-transferred = { $seat } (transferred)
 email-other-dates = { $count ->
     [one] Your tickets for the other date stay valid.

@@ -74,13 +74,13 @@ org-halls-title = Halls
 org-hall = Hall
 org-hall-new = New hall
 org-no-halls = No halls yet. Draw your first one.
-org-needs-hall = Create a hall with a seat map first.
+org-needs-hall = Create a hall first.
 org-seats = Seats
 org-standing = Standing
 org-capacity = Capacity
 org-categories = Price categories
 org-category = Price category
-org-edit-seat-map = Edit seat map
+org-edit-hall = Edit hall
 
 org-event-new = New event
 org-event-make = Create event
@@ -156,7 +156,7 @@ org-prices = Prices
 
 org-performance-new = New performance
 org-performance-make = Put on sale
-org-performance-edit = Times, prices and terms
+org-performance-edit = Edit performance
 org-performance-delete = Delete this performance
 org-performance-delete-words = Nobody has tickets for it, so it can be permanently deleted.
 org-performances-made = { $count ->
@@ -187,7 +187,7 @@ org-limits = Limits
 org-ticket-limit = Tickets per customer
 org-ticket-limit-hint = 0 for no limit.
 org-hold-minutes = Reservation time (minutes)
-org-hold-minutes-hint = How long seats are held during checkout.
+org-hold-minutes-hint = How long tickets are held during checkout.
 org-extension-minutes = One-time extension (minutes)
 org-payment-minutes = Minimum time to pay (minutes)
 org-note-prices = New prices and limits apply to future sales. Tickets already sold keep their price.
@@ -207,11 +207,11 @@ org-series-count = { $count ->
    *[other] { $count } performances will be created
 }
 org-shares-hall = Overlapping performances
-org-shares-hall-hint = Only for performances that share a hall on purpose. Each seat is sold separately for each of them.
+org-shares-hall-hint = Only for performances that share a hall on purpose. Each of them sells the hall’s full capacity.
 org-shares-hall-yes = Allow them to share the hall
 org-hall-twice = { $count ->
-    [one] One performance overlaps another in the same hall, so its seats can be sold twice.
-   *[other] { $count } performances overlap others in the same hall, so their seats can be sold twice.
+    [one] One performance overlaps another in the same hall, so the hall can be sold twice.
+   *[other] { $count } performances overlap others in the same hall, so the hall can be sold twice.
 }
 org-series-taken = { $count ->
     [one] One performance would overlap another in this hall
@@ -244,8 +244,8 @@ org-minutes-before-hint = 0 means at the start time.
 
 org-now = Right now
 org-admissions = Admissions
-org-checked-in = Checked in
-org-not-checked-in = Not checked in
+org-admitted = Admitted
+org-not-arrived = Not arrived
 org-inside = Inside now
 org-by-category = By price category
 org-refunds-failed = { $count ->
@@ -269,8 +269,8 @@ org-call-off = Cancel this performance
 org-call-off-words = Sales will stop and all buyers will be refunded in full, regardless of your cancellation policy. This cannot be undone.
 org-call-off-follow-up = You can still e-mail the ticket holders afterward. Reservations stay on the performance’s page with their phone numbers, so that you can call those customers.
 org-call-off-unpaid-baskets = { $count ->
-    [one] { $count } unpaid purchase by bank transfer includes other performances. It ends as a whole, so the buyer loses those seats too and must order them again.
-   *[other] { $count } unpaid purchases by bank transfer include other performances. Each ends as a whole, so the buyers lose those seats too and must order them again.
+    [one] { $count } unpaid purchase by bank transfer includes other performances. It ends as a whole, so the buyer loses those tickets too and must order them again.
+   *[other] { $count } unpaid purchases by bank transfer include other performances. Each ends as a whole, so the buyers lose those tickets too and must order them again.
 }
 org-reservations = Reservations
 org-call-off-reason-hint = Buyers will see this.
@@ -429,6 +429,10 @@ org-history-used-freed = { $count ->
 org-history-used-kept = { $count ->
     [one] One used ticket was returned. Numbered seats stayed off sale.
    *[other] { $count } used tickets were returned. Numbered seats stayed off sale.
+}
+org-history-used = { $count ->
+    [one] One used ticket was returned.
+   *[other] { $count } used tickets were returned.
 }
 org-history-transfer-offered = Transfer offered: { $seat }
 org-history-transfer-accepted = Transfer accepted: { $seat }

@@ -1,6 +1,6 @@
 # The organizer's promo codes page.
 promo-title = Promo codes
-promo-lead = Give a discount, open a presale, or unlock hidden ticket types and held-back seats.
+promo-lead = Give a discount, open a presale, or unlock hidden tickets.
 promo-partial = A venue did not respond. Its limited codes and its uses are missing here.
 promo-csv = Download all codes (CSV)
 promo-xlsx = Download all codes (Excel)

@@ -1,6 +1,5 @@
 # The organizer's forms for tax, fees and the other sales rules.
 
-rules-title = Prices and sales rules
 rules-short = Prices and rules
 rules-saved = Saved. Existing orders keep their prices.
 rules-not-saved = This is a preview. Your changes have not been saved yet.
@@ -99,7 +98,7 @@ rules-fault-percent = Enter a percentage from 0 to 100 with at most four decimal
 rules-fault-tier-end = Enter either an end time or a number of hours before the start. A tier with a number of tickets needs neither.
 rules-fault-tier-discount = Enter exactly one: a percentage, a discount per ticket or a fixed price.
 rules-fault-default-hidden = The first ticket type is the default and cannot need a code.
-rules-fault-currency-change = To change the currency, first remove the amounts under “Prices and sales rules”.
+rules-fault-currency-change = To change the currency, first remove the amounts under “Prices and rules”.
 
 # Warnings about terms that are probably a mistake.
 
@@ -127,7 +126,7 @@ rules-stock = Stock
 rules-stock-title = Limited tiers and add-ons
 rules-stock-count = { $sold } sold, { $held } held, { $left } remaining
 rules-types = Ticket types and prices
-rules-by-category = Prices by seat category
+rules-by-category = Prices by category
 rules-cancellation = Cancellations and exchanges
 rules-exchanges-refused = Buyers may not exchange tickets
 rules-inherit = Use the default

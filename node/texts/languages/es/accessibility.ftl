@@ -7,4 +7,4 @@ aid-wheelchair = Espacios para sillas de ruedas
 search-accessibility = Accesibilidad
 search-accessibility-any = Cualquiera
 org-accessibility = Accesibilidad
-org-accessibility-hint = Lo que ofrece esta función a quienes lo necesitan. Los espacios para sillas de ruedas son parte de la sala.
+org-accessibility-hint = Los servicios de accesibilidad de esta función.

@@ -1,6 +1,7 @@
 # The export for accounting programs, and its account mapping.
 
 daily-summary-title = Resumen diario para Xero, QuickBooks o DATEV
+daily-summary-link = Resumen diario
 daily-summary-unmapped = Asigne primero estas cuentas
 daily-summary-files-hint = Importe cada día una sola vez, cuando haya terminado. Los importes no se convierten: importe cada archivo solo en una contabilidad con la misma moneda.
 daily-summary-import-none = Elija su programa de contabilidad en la asignación de cuentas.

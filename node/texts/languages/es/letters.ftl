@@ -10,8 +10,8 @@ letter-unpaid-words = Su pago no se completó, así que no tiene entradas. Lo qu
 letter-cancelled = Entradas anuladas: { $title }
 # $places: sections, rows and seats.
 letter-kept = Conserva: { $places }.
-email-your-seats = Sus asientos:
-email-seats-on-date = Asientos en esta fecha:
+email-your-seats = Sus entradas:
+email-seats-on-date = Entradas en esta fecha:
 email-seat-transferred = { $seat } (entrada transferida)
 email-other-dates = { $count ->
     [one] Sus entradas para la otra fecha siguen siendo válidas.

@@ -67,20 +67,20 @@ org-halls = { $count ->
    *[other] { $count } salas
 }
 org-places = { $count ->
-    [one] Una plaza
-   *[other] { $count } plazas
+    [one] Aforo 1
+   *[other] Aforo { $count }
 }
 org-halls-title = Salas
 org-hall = Sala
 org-hall-new = Nueva sala
 org-no-halls = Aún no hay salas. Dibuje la primera.
-org-needs-hall = Primero necesita una sala con plazas.
+org-needs-hall = Primero necesita una sala.
 org-seats = Asientos
 org-standing = De pie
 org-capacity = Aforo
 org-categories = Categorías de precio
 org-category = Categoría de precio
-org-edit-seat-map = Editar el plano
+org-edit-hall = Editar la sala
 
 org-event-new = Nuevo evento
 org-event-make = Crear el evento
@@ -156,7 +156,7 @@ org-prices = Precios
 
 org-performance-new = Nueva función
 org-performance-make = Ponerla a la venta
-org-performance-edit = Horarios, precios y condiciones
+org-performance-edit = Editar la función
 org-performance-delete = Eliminar la función
 org-performance-delete-words = Nadie tiene entradas, así que se puede eliminar para siempre.
 org-performances-made = { $count ->
@@ -186,7 +186,7 @@ org-fee-hint = Lo que usted retiene. 100 significa que no se devuelve nada.
 org-limits = Límites
 org-ticket-limit = Entradas por cliente
 org-ticket-limit-hint = 0 para no limitar.
-org-hold-minutes = Minutos de reserva de las plazas
+org-hold-minutes = Tiempo de reserva (minutos)
 org-hold-minutes-hint = Mientras alguien decide.
 org-extension-minutes = Minutos de prórroga, una vez
 org-payment-minutes = Minutos para pagar, como mínimo
@@ -207,11 +207,11 @@ org-series-count = { $count ->
    *[other] Se crearían { $count } funciones
 }
 org-shares-hall = Otras funciones a la misma hora
-org-shares-hall-hint = Para una sala que varias funciones comparten a propósito: cada asiento se vende para cada una de ellas.
+org-shares-hall-hint = Solo para funciones que comparten una sala a propósito. Cada una vende todo su aforo.
 org-shares-hall-yes = Comparten la sala
 org-hall-twice = { $count ->
-    [one] En una fecha, la sala tiene otra función a la misma hora. Cada asiento se vende dos veces.
-   *[other] En { $count } fechas, la sala tiene otra función a la misma hora. Cada asiento se vende dos veces.
+    [one] En una fecha, la sala tiene otra función a la misma hora. El aforo se vende dos veces.
+   *[other] En { $count } fechas, la sala tiene otra función a la misma hora. El aforo se vende dos veces.
 }
 org-series-taken = { $count ->
     [one] Una función coincidiría con otra en esta sala
@@ -244,8 +244,8 @@ org-minutes-before-hint = 0: al comienzo.
 
 org-now = Ahora mismo
 org-admissions = Accesos
-org-checked-in = Han entrado
-org-not-checked-in = No han entrado
+org-admitted = Han entrado
+org-not-arrived = No han llegado
 org-inside = Dentro ahora
 org-by-category = Por categoría de precio
 org-refunds-failed = { $count ->
@@ -269,8 +269,8 @@ org-call-off = Cancelar la función
 org-call-off-words = Se detendrá la venta y se reembolsará el importe íntegro a todos, sea cual sea la política de cancelación. No se puede deshacer.
 org-call-off-follow-up = Después podrá seguir escribiendo a quienes tenían entradas. Las reservas permanecen en la página de la función con su teléfono, para que pueda llamar a esos clientes.
 org-call-off-unpaid-baskets = { $count ->
-    [one] { $count } compra por transferencia sin pagar incluye otras funciones. Finaliza por completo, así que el comprador pierde también esos asientos y debe volver a pedirlos.
-   *[other] { $count } compras por transferencia sin pagar incluyen otras funciones. Finalizan por completo, así que los compradores pierden también esos asientos y deben volver a pedirlos.
+    [one] { $count } compra por transferencia sin pagar incluye otras funciones. Finaliza por completo, así que el comprador pierde también esas entradas y debe volver a pedirlas.
+   *[other] { $count } compras por transferencia sin pagar incluyen otras funciones. Finalizan por completo, así que los compradores pierden también esas entradas y deben volver a pedirlas.
 }
 org-reservations = Reservas en taquilla
 org-call-off-reason-hint = Lo leen los compradores.
@@ -432,6 +432,10 @@ org-history-used-freed = { $count ->
 org-history-used-kept = { $count ->
     [one] Se devolvió una entrada usada. Los asientos numerados no volvieron a la venta.
    *[other] Se devolvieron { $count } entradas usadas. Los asientos numerados no volvieron a la venta.
+}
+org-history-used = { $count ->
+    [one] Se devolvió una entrada usada.
+   *[other] Se devolvieron { $count } entradas usadas.
 }
 org-history-transfer-offered = Cesión ofrecida: { $seat }
 org-history-transfer-accepted = Cesión aceptada: { $seat }

@@ -1,6 +1,6 @@
 # The organizer's promo codes page.
 promo-title = Códigos promocionales
-promo-lead = Ofrezca un descuento, abra una preventa o desbloquee tipos de entrada ocultos y asientos retenidos.
+promo-lead = Ofrezca un descuento, abra una preventa o desbloquee entradas ocultas.
 promo-partial = Un recinto no ha respondido. Faltan sus códigos limitados y sus usos.
 promo-csv = Descargar todos los códigos (CSV)
 promo-xlsx = Descargar todos los códigos (Excel)

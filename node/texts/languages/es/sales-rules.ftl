@@ -1,6 +1,5 @@
 # The organizer's forms for tax, fees and the other sales rules.
 
-rules-title = Precios y reglas de venta
 rules-short = Precios y reglas
 rules-saved = Guardado. Los pedidos existentes conservan sus precios.
 rules-not-saved = Esto es una vista previa. Sus cambios aún no se han guardado.
@@ -99,7 +98,7 @@ rules-fault-percent = Escriba un porcentaje de 0 a 100 con un máximo de cuatro 
 rules-fault-tier-end = Indique una fecha de fin o las horas antes del inicio, pero no ambas. Con un número de entradas no hace falta ninguna.
 rules-fault-tier-discount = Indique solo uno: un porcentaje, un descuento por entrada o un precio fijo.
 rules-fault-default-hidden = La primera tarifa es la habitual y no puede requerir un código.
-rules-fault-currency-change = Para cambiar la moneda, quite antes los importes de «Precios y reglas de venta».
+rules-fault-currency-change = Para cambiar la moneda, quite antes los importes de «Precios y reglas».
 
 # Warnings about terms that are probably a mistake.
 
@@ -127,7 +126,7 @@ rules-stock = Existencias
 rules-stock-title = Precios anticipados y complementos limitados
 rules-stock-count = vendido { $sold }, reservado { $held }, disponible { $left }
 rules-types = Tarifas y precios
-rules-by-category = Precios por categoría de asiento
+rules-by-category = Precios por categoría
 rules-cancellation = Cancelaciones y cambios
 rules-exchanges-refused = El comprador no puede cambiar sus entradas
 rules-inherit = Usar el ajuste heredado

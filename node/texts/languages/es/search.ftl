@@ -13,7 +13,7 @@ sort-date = Más próximos en fecha
 sort-distance = Más cercanos
 sort-price = Más baratos
 sort-rating = Mejor valorados
-with-free-places = Con plazas libres
+with-free-places = Ocultar agotados
 apply = Aplicar
 search-understood = Entendido:
 search-did-you-mean = ¿Quiso decir [{ $words }]?
@@ -32,8 +32,8 @@ see-whats-on = Ver la cartelera
 more-results = Más resultados
 sold-out = Agotado
 places-left = { $count ->
-    [one] Queda { $count } plaza
-   *[other] Quedan { $count } plazas
+    [one] Queda { $count } entrada
+   *[other] Quedan { $count } entradas
 }
 within = { $place }, a menos de { $distance }
 near-you = cerca de usted

@@ -75,8 +75,7 @@ pub(crate) fn summarize_event(texts: Texts, event: &Event) -> String {
         parse_description(&facts.description).into_iter().map(|passage| passage.text).collect();
     let description = plain.split_whitespace().collect::<Vec<_>>().join(" ");
     if description.is_empty() {
-        let kind = texts.word("kind", facts.kind.word());
-        return texts.with2("event-summary", "kind", kind, "title", &facts.title);
+        return texts.with("event-summary", "title", &facts.title);
     }
     let Some((end, _letter)) = description.char_indices().nth(LETTERS) else { return description };
     let words = description[..end].rsplit_once(' ').map_or(&description[..end], |(words, _broken)| words);

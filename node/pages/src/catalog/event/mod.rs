@@ -31,6 +31,7 @@ use crate::catalog::sale_state::event_sale_notice;
 use crate::catalog::venue::VenueSummary;
 use crate::selling::packages::overview::PackageCard;
 use crate::selling::payment_options::payment_notice;
+use crate::web::formatting::type_label;
 use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
 /// Maximum number of performances in the structured data for search engines.
@@ -196,7 +197,7 @@ pub(crate) async fn build_event_page(
         frame,
         id,
         is_storefront: shop.seller().is_some(),
-        kind: texts.word("kind", event.facts.kind.word()),
+        kind: type_label(texts, "kind", event.facts.kind.word()),
         title: event.facts.title.clone(),
         shared_picture: backdrop.is_upload().then(|| page_context.absolute_url(&backdrop.src)),
         poster,

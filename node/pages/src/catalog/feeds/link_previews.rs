@@ -16,6 +16,7 @@ use marquee_ledger::EventId;
 use marquee_ledger::plural::counted;
 use marquee_print::link_preview::{Card, render_branded_png};
 use marquee_services::branding::Branding;
+use marquee_state::catalog::EventKind;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Event;
 use marquee_texts::{Language, Texts};
@@ -95,7 +96,11 @@ fn build_event_card(catalog: &CatalogIndex, event: &Event, now_ms: u64) -> Card 
         }
     });
     Card {
-        kicker: title(event.facts.kind.word()),
+        kicker: if event.facts.kind == EventKind::Other {
+            String::new()
+        } else {
+            title(event.facts.kind.word())
+        },
         title: event.facts.title.clone(),
         notes: [place, dates].into_iter().flatten().collect(),
     }

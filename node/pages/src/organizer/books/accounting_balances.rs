@@ -17,6 +17,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::reports::spreadsheet::{Cell, Format, Row, Spreadsheet};
 use crate::organizer::reports::venue_reports::ReportSection;
+use crate::organizer::view_models::Breadcrumb;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
 const OWED: Spreadsheet = Spreadsheet {
@@ -36,6 +37,7 @@ const DEFERRED_EXPORT: Spreadsheet = Spreadsheet {
 #[template(path = "organizer/accounting_balances.html")]
 struct AccountingBalancesPage {
     frame: PageLayout,
+    trail: Vec<Breadcrumb>,
     title: String,
     action: &'static str,
     as_of: String,
@@ -65,6 +67,7 @@ pub(in crate::organizer) async fn show_balances(
     sections.push(deferred_section(&page_context, &localizer, &report));
     page_context.render(&AccountingBalancesPage {
         frame: page_context.layout(NavItem::Organize),
+        trail: vec![Breadcrumb::new("/organizer/accounting", localizer.t("accounting-title"))],
         title: localizer.t("accounting-balances"),
         action: "/organizer/accounting/balances",
         payment_links: if grant.has(Permission::SettleBalances) {
@@ -89,6 +92,7 @@ pub(in crate::organizer) async fn show_seller_balances(
     let localizer = Localizer::new(&page_context);
     page_context.render(&AccountingBalancesPage {
         frame: page_context.layout(NavItem::Cluster),
+        trail: Vec::new(),
         title: localizer.t("accounting-seller-balances"),
         action: "/operator/seller-balances",
         payment_links: payment_links(&page_context, &localizer, &report, None),

@@ -158,7 +158,7 @@ async fn return_rows(organizer: &OrganizerContext, orders: &[Order]) -> Vec<(Ord
         };
         for (at_ms, remark) in order.remarks() {
             let OrderAction::UsedTicketsReturned { tickets, are_seats_freed } = remark.deed else { continue };
-            let text = describe_used_return(&organizer.localizer, tickets, are_seats_freed);
+            let text = describe_used_return(&organizer.localizer, order, tickets, are_seats_freed);
             let text = format!("{text} {}", history.remark_details(remark));
             rows.push((OrderLabel::new(organizer, order, &details, at_ms), text));
         }

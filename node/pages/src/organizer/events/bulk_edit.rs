@@ -9,6 +9,7 @@ use axum::response::Response;
 use futures_util::future::join_all;
 use marquee_cluster::reports::revenue::RevenueTotals;
 use marquee_http::Problem;
+use marquee_http::api::display_text::format_venue_and_hall;
 use marquee_http::extract::Id;
 use marquee_ledger::{EventId, PerformanceId, RequestKey, VenueId};
 use marquee_services::catalog::derive_idempotency_key;
@@ -205,7 +206,11 @@ fn source_options(
 
 fn performance_name(localizer: &Localizer, details: &PerformanceDetails) -> String {
     let when = localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone);
-    format!("{} · {}, {}", when.text, details.venue.facts.name, details.hall.name)
+    format!(
+        "{} · {}",
+        when.without_zone(),
+        format_venue_and_hall(&details.venue.facts.name, &details.hall.name)
+    )
 }
 
 fn skipped_badge(localizer: &Localizer) -> Badge {

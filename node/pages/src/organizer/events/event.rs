@@ -23,6 +23,7 @@ use super::publishing::PublicationPanel;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::performances::add_ons::AddOnTable;
 use crate::organizer::view_models::{Breadcrumb, format_amounts};
+use crate::web::formatting::type_label;
 use crate::web::visit::{NavItem, PageLayout, random_token};
 
 /// Number of hall conflicts listed. The page states their total.
@@ -50,6 +51,9 @@ struct EventPage {
     dates_count: String,
     /// Whether the event has any performance, regardless of the filter.
     has_performances: bool,
+    /// A single performance needs no filter or bulk actions.
+    has_several: bool,
+    has_seats: bool,
     filter: FilterView,
     rows: Vec<PerformanceRow>,
     /// Whether this is the full list, whose rows are streamed after the page is rendered.
@@ -148,10 +152,17 @@ pub(in crate::organizer) async fn show_event(
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
     let localizer = organizer.localizer;
-    let shown = StatusFilter::from_query_value(&filter.show);
+    let dates_count = organizer.app.replica.catalog_cache().read().performance_count(id);
+    let has_several = dates_count > 1;
+    let shown = if has_several || !filter.show.is_empty() {
+        StatusFilter::from_query_value(&filter.show)
+    } else {
+        StatusFilter::All
+    };
+    let is_whole = filter.whole && has_several;
     let after = page.decode_cursor::<(u64, PerformanceId)>()?;
-    let most = if filter.whole { usize::MAX } else { ROWS_PER_PAGE };
-    let ((performances, more), fault, dates_count, has_hall) = {
+    let most = if is_whole { usize::MAX } else { ROWS_PER_PAGE };
+    let ((performances, more), fault, has_hall) = {
         let catalog = organizer.app.replica.catalog_cache().read();
         let (from_ms, fault) = match performance_table::parse_day_start(&catalog, id, &filter.from) {
             Ok(from_ms) => (from_ms.unwrap_or_else(|| shown.default_start_ms(localizer.now_ms())), None),
@@ -169,7 +180,6 @@ pub(in crate::organizer) async fn show_event(
                 most,
             ),
             fault,
-            catalog.performance_count(id),
             has_hall,
         )
     };
@@ -177,7 +187,7 @@ pub(in crate::organizer) async fn show_event(
     let next = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
     let covers_event = organizer.is_allowed(Permission::ViewOrders, Resource::Event(id));
     let shows_sales = covers_event && organizer.grant.has(Permission::ViewSales);
-    let rows = if filter.whole {
+    let rows = if is_whole {
         Vec::new()
     } else {
         performance_table::build_rows(&organizer.app, &localizer, &performances).await?
@@ -203,7 +213,7 @@ pub(in crate::organizer) async fn show_event(
             .unwrap_or_else(|| event_path(&organizer.app.replica.catalog_cache().read(), &event)),
         analytics_href: format!("/organizer/analytics?event={id}"),
         title: event.facts.title.clone(),
-        kind: localizer.event_kind_label(event.facts.kind),
+        kind: type_label(localizer.texts(), "kind", event.facts.kind.word()),
         add_ons,
         gaps,
         takings: revenues.pop().flatten().map(|takings| RevenueView {
@@ -215,6 +225,8 @@ pub(in crate::organizer) async fn show_event(
         panel: PublicationPanel::new(&organizer, &event),
         dates_count: localizer.count("org-dates-all", dates_count as u64),
         has_performances: dates_count > 0,
+        has_several,
+        has_seats: organizer.event_has_seats(id),
         filter: FilterView {
             shown: StatusFilter::ALL
                 .map(|each| (each.query_value(), each.label(&localizer), each == shown))
@@ -223,7 +235,7 @@ pub(in crate::organizer) async fn show_event(
             from: filter.from.clone(),
         },
         rows,
-        is_whole: filter.whole && !performances.is_empty(),
+        is_whole: is_whole && !performances.is_empty(),
         next: next.map(|cursor| address("cursor", &cursor)),
         whole_href: address("whole", "true"),
         made: filter.made.map(|made| localizer.count("org-performances-made", made)),

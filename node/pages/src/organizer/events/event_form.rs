@@ -55,7 +55,7 @@ pub(in crate::organizer) async fn show_new_event(organizer: OrganizerContext) ->
 }
 
 /// Returns the kind of the seller's newest event, or else the kind that suits its first venue.
-fn default_kind(organizer: &OrganizerContext) -> EventKind {
+pub(super) fn default_kind(organizer: &OrganizerContext) -> EventKind {
     let seller = organizer.grant.organization;
     let catalog = organizer.app.replica.catalog_cache().read();
     if let Some(newest) = catalog.events_in(EventScope::Organization(seller), None).next_back() {

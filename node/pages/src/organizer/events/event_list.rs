@@ -16,6 +16,7 @@ use crate::organizer::access::OrganizerContext;
 use crate::organizer::overview::dashboard::{UpcomingPerformanceRow, performance_row};
 use crate::organizer::overview::search::SearchQuery;
 use crate::organizer::view_models::format_amounts;
+use crate::web::formatting::type_label;
 use crate::web::visit::{NavItem, PageLayout};
 
 const PAGE_SIZE: usize = 25;
@@ -116,9 +117,10 @@ pub(in crate::organizer) fn find_events(
                 && grant.is_within_venue_limit(&catalog, Resource::Performance(next.id))
         });
         let dates = localizer.count("org-dates", catalog.upcoming_count(event.id, now_ms) as u64);
+        let kind = type_label(localizer.texts(), "kind", event.facts.kind.word());
         EventOverview {
             event: Arc::clone(event),
-            summary: format!("{} · {dates}", localizer.event_kind_label(event.facts.kind)),
+            summary: if kind.is_empty() { dates } else { format!("{kind} · {dates}") },
             next: next.cloned(),
             shows_sales: grant.has(Permission::ViewSales)
                 && grant.is_within_venue_limit(&catalog, Resource::Event(event.id)),

@@ -8,6 +8,7 @@ use axum::response::Response;
 use futures_util::TryStreamExt as _;
 use jiff::tz::TimeZone;
 use marquee_formats::datetime;
+use marquee_http::api::display_text::format_venue_and_hall;
 use marquee_http::{App, Problem, web::streaming};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId};
@@ -40,6 +41,7 @@ pub(in crate::organizer) enum StatusFilter {
 #[template(path = "organizer/dates.html")]
 struct RowsFragment<'v> {
     frame: &'v PageLayout,
+    has_several: bool,
     rows: Vec<PerformanceRow>,
 }
 
@@ -193,7 +195,9 @@ pub(in crate::organizer) fn stream_all_rows(
         let app = app.clone();
         async move { build_rows(&app, &localizer, &batch).await }
     });
-    let write = move |rows: Vec<PerformanceRow>| render_template(&RowsFragment { frame: &frame, rows });
+    let write = move |rows: Vec<PerformanceRow>| {
+        render_template(&RowsFragment { frame: &frame, has_several: true, rows })
+    };
     page_context.render_streamed(page, batches, write)
 }
 
@@ -213,7 +217,7 @@ impl PerformanceRow {
             id: performance.id.to_string(),
             when: localizer
                 .format_time(performance.schedule.starts_at_ms, &catalog.time_zone(performance.venue)),
-            place: if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") },
+            place: format_venue_and_hall(venue, hall),
             status: performance_badge(
                 app,
                 localizer,

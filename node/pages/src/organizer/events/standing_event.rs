@@ -7,11 +7,13 @@ use axum::response::Response;
 use jiff::tz::TimeZone;
 use marquee_formats::forms::VenueForm;
 use marquee_http::Problem;
+use marquee_http::api::display_text::format_venue_and_hall;
 use marquee_ledger::OrganizationId;
 use marquee_services::catalog::standing::{
     StandingEvent, StandingPlace, check_capacity, publish_standing_event, standing_capacity,
 };
 use marquee_services::catalog::terms::{TermsRequest, move_first_terms_to_event};
+use marquee_state::catalog::VenueKind;
 use marquee_state::catalog::entity::{Hall, PriceCategory, Venue, VenueDetails};
 use marquee_state::catalog::rules::TaxSetting;
 use marquee_state::catalog::validation::FieldFaults;
@@ -32,6 +34,8 @@ use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// The value of `place` for a new venue.
 const NEW_VENUE: &str = "new";
+/// The field for a new venue's type, since `kind` is the event's.
+const VENUE_KIND: &str = "venue_kind";
 
 #[derive(Template)]
 #[template(path = "organizer/standing_event.html")]
@@ -63,7 +67,8 @@ struct StandingForm {
 pub(in crate::organizer) async fn show_form(organizer: OrganizerContext) -> Result<Response, Problem> {
     let (known, mut state) =
         (known_places(&organizer), FormState::from_fields(performance_input::blank_fields()));
-    state.fields.push("kind", "concert");
+    state.fields.push("kind", event_form::default_kind(&organizer).word());
+    state.fields.push(VENUE_KIND, VenueKind::Other.word());
     state.fields.push("place", known.first().map_or_else(|| NEW_VENUE.to_owned(), KnownPlace::id));
     let form = StandingForm::read(&organizer, known, &mut state)?;
     organizer.render(&form.build_page(&organizer, &state.without_errors()))
@@ -83,7 +88,8 @@ pub(in crate::organizer) async fn submit_form(
         let result = publish_standing_event(&organizer.writer, posted.idempotency_key(), event).await;
         if let Some(id) = state.record_result(result, performance_input::field_for_pointer)? {
             move_first_terms_to_event(&organizer.context(), id, None).await;
-            return Ok(redirect_to(&format!("/organizer/events/{id}?made=1")));
+            let next = if state.fields.contains("repeat") { "/series" } else { "?made=1" };
+            return Ok(redirect_to(&format!("/organizer/events/{id}{next}")));
         }
     }
     organizer.show_rejected_form(&state, &form.build_page(&organizer, &state))
@@ -122,9 +128,9 @@ impl KnownPlace {
     }
 
     fn to_option(&self) -> FieldOption {
-        let hall =
-            self.hall.as_ref().map(|(hall, _capacity)| format!(" · {}", hall.name)).unwrap_or_default();
-        FieldOption::new(self.id(), format!("{}, {}{hall}", self.venue.facts.name, self.venue.facts.city))
+        let venue = &self.venue.facts;
+        let hall = self.hall.as_ref().map_or(&venue.name, |(hall, _capacity)| &hall.name);
+        FieldOption::new(self.id(), format!("{}, {}", format_venue_and_hall(&venue.name, hall), venue.city))
     }
 }
 
@@ -209,11 +215,14 @@ impl StandingForm {
             take_fields(&mut venue_fields, &["name", "address", "city", "zip"]),
         )
         .with_hint(venue_pages::describe_inferred_location(localizer, &state.fields));
-        let mut location = FieldGroup::new(
-            localizer.t("form-standing-location"),
-            take_fields(&mut venue_fields, &["region", "country", "time_zone"]),
-        )
-        .collapsed();
+        let mut location_fields = take_fields(&mut venue_fields, &["region", "country", "time_zone"]);
+        let kinds = VenueKind::ALL
+            .iter()
+            .map(|kind| FieldOption::new(kind.word(), localizer.venue_kind_label(*kind)));
+        let venue_kind = Field::select(VENUE_KIND, localizer.t("form-standing-venue-type"), kinds.collect());
+        location_fields.insert(0, venue_kind.required());
+        let mut location =
+            FieldGroup::new(localizer.t("form-standing-location"), location_fields).collapsed();
         if !self.known.is_empty() {
             let mut options: Vec<_> = self.known.iter().map(KnownPlace::to_option).collect();
             if organizer
@@ -252,7 +261,7 @@ impl StandingForm {
         StandingEventPage {
             frame: organizer.layout(NavItem::Organize),
             trail: vec![Breadcrumb::dashboard(localizer)],
-            heading: localizer.t("staff-new-standing"),
+            heading: localizer.t("org-event-new"),
             problem: state.problem_view(),
             form: form
                 .with_submit_label(localizer.t("form-standing-publish"))
@@ -266,7 +275,7 @@ fn parse_venue(state: &mut FormState) -> VenueDetails {
         ["name", "address", "city", "zip", "region", "country", "time_zone"]
             .map(|name| state.fields.get(name));
     let form = VenueForm {
-        kind: "club".to_owned(),
+        kind: state.fields.get_non_empty(VENUE_KIND).unwrap_or_else(|| VenueKind::Other.word().to_owned()),
         name,
         address,
         city,
@@ -278,7 +287,10 @@ fn parse_venue(state: &mut FormState) -> VenueDetails {
     };
     let mut faults = FieldFaults::default();
     let details = form.validate(&mut faults);
-    state.faulty.add_faults(faults, first_pointer_segment);
+    state.faulty.add_faults(faults, |pointer| match first_pointer_segment(pointer) {
+        field if field == "kind" => VENUE_KIND.to_owned(),
+        field => field,
+    });
     details.unwrap_or_default()
 }
 

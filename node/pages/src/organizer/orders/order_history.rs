@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use marquee_http::selling::purchase_summary::till_payment_key;
 use marquee_ledger::answers::AnswerChange;
+use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_ledger::history::{Actor, AuditRemark, OrderAction};
 use marquee_ledger::money::PostingAccount;
@@ -204,7 +205,7 @@ impl<'o> OrderHistory<'o> {
             OrderAction::Comped => localizer.t("comps-issued"),
             OrderAction::PaidOut(amount) => self.with_amount("org-history-paid-out", amount),
             OrderAction::UsedTicketsReturned { tickets, are_seats_freed } => {
-                describe_used_return(localizer, tickets, are_seats_freed)
+                describe_used_return(localizer, self.order, tickets, are_seats_freed)
             }
             OrderAction::TransferOffered(ticket) => self.with_seat("org-history-transfer-offered", ticket),
             OrderAction::TransferAccepted(ticket) => self.with_seat("org-history-transfer-accepted", ticket),
@@ -395,11 +396,20 @@ fn is_about_payment(event: &OrderEvent<'_>) -> bool {
 /// Describes a return of tickets that had been used for entry.
 pub(in crate::organizer) fn describe_used_return(
     localizer: &Localizer,
+    order: &Order,
     tickets: u16,
     are_seats_freed: bool,
 ) -> String {
-    let key = if are_seats_freed { "org-history-used-freed" } else { "org-history-used-kept" };
+    let key = match (has_seat_tickets(order), are_seats_freed) {
+        (false, _) => "org-history-used",
+        (true, true) => "org-history-used-freed",
+        (true, false) => "org-history-used-kept",
+    };
     localizer.count(key, tickets.into())
+}
+
+pub(super) fn has_seat_tickets(order: &Order) -> bool {
+    order.tickets.iter().any(|ticket| matches!(ticket.place.place, SeatOrArea::Seat(_)))
 }
 
 fn join_details(details: &[String]) -> String {

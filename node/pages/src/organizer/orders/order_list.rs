@@ -52,6 +52,8 @@ struct OrdersPage {
     next: Option<String>,
     /// Whether each row shows its performance.
     with_dates: bool,
+    /// Whether the search box mentions seats.
+    has_seats: bool,
     /// Whether the page is the Orders tab, whose exports have its filters.
     is_tab: bool,
     is_first_page: bool,
@@ -155,7 +157,13 @@ pub(in crate::organizer) async fn list_performance_orders(
     let trail = Breadcrumb::performance_trail(localizer, &details, &when);
     let lead = format!("{}, {}", event.facts.title, when.text);
     let list = build_page(&organizer, trail, lead, format!("{here}/orders"), q, false);
-    render_list(&organizer, event, OrdersPage { performance: Some(id), ..list }, &page).await
+    render_list(
+        &organizer,
+        event,
+        OrdersPage { performance: Some(id), has_seats: details.has_seats(), ..list },
+        &page,
+    )
+    .await
 }
 
 /// Lists the orders of an event, grouped by performance.
@@ -174,7 +182,13 @@ pub(in crate::organizer) async fn list_event_orders(
     let trail =
         vec![Breadcrumb::dashboard(&organizer.localizer), Breadcrumb::new(here.clone(), title.clone())];
     let list = build_page(&organizer, trail, title, format!("{here}/orders"), q, true);
-    render_list(&organizer, &event, OrdersPage { event: Some(id), ..list }, &page).await
+    render_list(
+        &organizer,
+        &event,
+        OrdersPage { event: Some(id), has_seats: organizer.event_has_seats(id), ..list },
+        &page,
+    )
+    .await
 }
 
 /// Fills the list of an event or of one of its performances. A search uses the same query as the Orders tab.
@@ -245,6 +259,7 @@ fn build_page(
         rows: Vec::new(),
         next: None,
         with_dates,
+        has_seats: false,
         is_tab: false,
         is_first_page: true,
         has_invalid_filter: false,
@@ -255,8 +270,13 @@ fn build_page(
 }
 
 pub(in crate::organizer) fn search_hit(root: &str, row: PurchaseRow) -> SearchHit {
-    let mut details =
-        vec![row.title, row.outline, row.date.unwrap_or(row.placed).text, row.total, row.status.name];
+    let mut details = vec![
+        row.title,
+        row.outline,
+        row.date.unwrap_or(row.placed).without_zone().to_owned(),
+        row.total,
+        row.status.name,
+    ];
     details.retain(|detail| !detail.is_empty());
     SearchHit {
         href: format!("{root}/orders/{}", row.id),

@@ -105,6 +105,12 @@ impl PurchaseRow {
         &self.orders[0]
     }
 
+    /// Returns the buyer's name or e-mail address, or the booking number if the order has neither.
+    pub(crate) fn link_text(&self) -> String {
+        let known = [&self.buyer, &self.email].into_iter().find(|text| !text.is_empty());
+        known.map_or_else(|| self.number.to_string(), String::clone)
+    }
+
     /// Builds the row of `order` together with `others` of its purchase.
     pub(in crate::organizer) fn new(page_context: &PageContext, order: &Order, others: Vec<Order>) -> Self {
         let localizer = Localizer::new(page_context);

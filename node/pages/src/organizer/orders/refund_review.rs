@@ -9,7 +9,9 @@ use marquee_ledger::quote::Payout;
 use marquee_ledger::{Order, levels};
 use marquee_services::office::{office_level, read_ledger};
 
+use super::order_history::has_seat_tickets;
 use super::refunds::{ItemCheckbox, RefundSelection, ticket_id};
+use crate::messaging::email_dates::count_seats;
 use crate::organizer::access::OrganizerContext;
 use crate::selling::packages::added_date_bookings;
 
@@ -54,17 +56,17 @@ impl RefundReview {
             let (mut seats, mut kept) = (Vec::new(), Vec::new());
             for ((index, ticket), seat) in item.order.valid_tickets().zip(&item.seats) {
                 if !canceled.contains(&index) {
-                    kept.push(seat.as_str());
+                    kept.push(seat.clone());
                     continue;
                 }
-                seats.push(seat.as_str());
+                seats.push(seat.clone());
                 if ticket.gift.is_some() {
                     self.add_note(localizer.t("org-refund-holders-told"));
                 }
             }
             if let Some(date) = date {
                 let amount = localizer.format_money(date.amount, item.order.currency);
-                self.dates.push((item.label(), seats.join("; "), amount));
+                self.dates.push((item.label(), count_seats(&seats).join("; "), amount));
                 self.add_subscription_notes(organizer, item)?;
             }
             let key = match &item.date {
@@ -73,7 +75,13 @@ impl RefundReview {
                 Some(date) if date.starts_at_ms <= localizer.now_ms() => "org-refund-left-past",
                 Some(_upcoming) => "org-refund-left-used",
             };
-            self.unaffected.push(localizer.with2(key, "item", &item.label(), "seats", &kept.join("; ")));
+            self.unaffected.push(localizer.with2(
+                key,
+                "item",
+                &item.label(),
+                "seats",
+                &count_seats(&kept).join("; "),
+            ));
         }
         Ok(())
     }
@@ -174,7 +182,7 @@ pub(in crate::organizer) fn build_review(
             .chain(payout_warnings)
             .collect(),
         used_warning: (used > 0).then(|| localizer.count("org-refund-used", used as u64)),
-        can_free_seats: used > 0 && has_after_sales_rules(organizer, order),
+        can_free_seats: used > 0 && has_seat_tickets(order) && has_after_sales_rules(organizer, order),
         amount: money(quote.amount),
         expected: selection.reviewed_amount(),
         tickets: ids.join(" "),

@@ -4,6 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::Problem;
+use marquee_http::api::display_text::format_venue_and_hall;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_state::catalog::entity::Performance;
@@ -88,7 +89,7 @@ pub(in crate::organizer) fn performance_row(
     let zone = catalog.time_zone(performance.venue);
     let venue = catalog.venue(performance.venue).map_or("", |venue| venue.facts.name.as_str());
     let hall = catalog.hall(performance.hall).map_or("", |hall| hall.name.as_str());
-    let place = if hall == venue { venue.to_owned() } else { format!("{venue}, {hall}") };
+    let place = format_venue_and_hall(venue, hall);
     UpcomingPerformanceRow {
         href: format!("/organizer/performances/{}{subpage}", performance.id),
         when: organizer.localizer.format_time(performance.schedule.starts_at_ms, &zone),

@@ -6,7 +6,7 @@
 
 use askama::Template;
 use axum::response::Response;
-use marquee_http::api::display_text::title_with_formats;
+use marquee_http::api::display_text::{distinct_hall_name, title_with_formats};
 use marquee_http::api::timestamps::format_timestamp;
 use marquee_http::extract::{Id, Pagination, Query};
 use marquee_http::office::current_performances;
@@ -75,6 +75,8 @@ struct BoxOfficePage {
     links: StaffLinks,
     /// Whether the venue has a box office node, even if a suspended assignment leaves its links in the shop.
     has_node: bool,
+    /// Branches sell only allotted seats.
+    has_seats: bool,
     venue_id: VenueId,
     venue: String,
     time_zone: String,
@@ -100,6 +102,7 @@ struct PerformanceOption {
     starts_at: String,
     ends_at: Option<String>,
     is_cancelled: bool,
+    has_seats: bool,
     has_accessible_seats: bool,
 }
 
@@ -170,6 +173,7 @@ pub(in crate::organizer) async fn show_box_office(
             .assignments()
             .status(&replica.context().views.current(), id.partition())
             .is_some(),
+        has_seats: organizer.venue_has_seats(id),
         venue_id: id,
         venue: venue.facts.name.clone(),
         time_zone: venue.facts.time_zone.clone(),
@@ -192,7 +196,11 @@ fn performance_options(
         let details = app.selling.performance_details(id)?;
         let title = title_with_formats(localizer.texts(), &details);
         let start = localizer.format_time(starts_at_ms, &details.zone);
-        let mut label = format!("{title} · {} · {}", start.text, details.hall.name);
+        let mut label = format!("{title} · {}", start.without_zone());
+        let hall = distinct_hall_name(&details);
+        if !hall.is_empty() {
+            label = format!("{label} · {hall}");
+        }
         let is_cancelled = details.performance.status == PerformanceStatus::Cancelled;
         if is_cancelled {
             label = format!("{label} · {}", localizer.t("org-status-cancelled"));
@@ -203,6 +211,7 @@ fn performance_options(
             starts_at: format_timestamp(starts_at_ms),
             ends_at: details.performance.schedule.known_end_ms().map(format_timestamp),
             is_cancelled,
+            has_seats: details.has_seats(),
             has_accessible_seats: details
                 .hall
                 .map_summary(details.performance.seat_map_version)

@@ -28,6 +28,7 @@ use crate::organizer::localizer::Localizer;
 use crate::organizer::prices::rules_form;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
+use crate::web::formatting::type_label;
 use crate::web::visit::{EmptyForm, NavItem, PageLayout, PostedForm, redirect_to};
 
 /// Venues per page.
@@ -71,6 +72,7 @@ struct ExistingVenueView {
     deletion: String,
     is_in_use: bool,
     embed_line: String,
+    has_seats: bool,
     halls: Vec<HallRow>,
 }
 
@@ -100,7 +102,7 @@ pub(in crate::organizer) async fn list_venues(
             VenueCard {
                 href: format!("/organizer/venues/{}", venue.id),
                 name: venue.facts.name.clone(),
-                kind: localizer.venue_kind_label(venue.facts.kind),
+                kind: type_label(localizer.texts(), "venue", venue.facts.kind.word()),
                 place: format_street_address(&venue.facts),
                 halls: localizer.count("org-halls", capacities.len() as u64),
                 capacity: localizer.count("org-places", capacities.iter().sum()),
@@ -227,6 +229,7 @@ pub(in crate::organizer) async fn delete_venue(
 fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, form_state: &FormState) -> VenuePage {
     let localizer = &organizer.localizer;
     let here = format!("/organizer/venues/{}", venue.id);
+    let has_seats = organizer.venue_has_seats(venue.id);
     let catalog = organizer.app.replica.catalog_cache().read();
     let halls = catalog.halls_of(venue.id).map(|hall| {
         let map = hall.map_summary(hall.latest_map_version());
@@ -252,6 +255,7 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, form_state: &For
         is_in_use: catalog.has_performances(venue.id)
             || has_cards(&organizer.app.replica, venue.id).unwrap_or(true),
         embed_line: crate::catalog::embed::embed_snippet(&organizer.page_context, venue.id),
+        has_seats,
         halls: halls.collect(),
     };
     let form =

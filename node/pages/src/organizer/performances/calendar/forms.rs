@@ -115,9 +115,12 @@ impl Calendar<'_> {
         if !omit.options.is_empty() {
             fields.push(omit);
         }
-        fields.push(
-            Field::checkbox("kills", localizer.t("bulk-kills")).with_hint(localizer.t("planner-kills-hint")),
-        );
+        if self.organizer.venue_has_seats(self.planner.venue.id) {
+            fields.push(
+                Field::checkbox("kills", localizer.t("bulk-kills"))
+                    .with_hint(localizer.t("planner-kills-hint")),
+            );
+        }
         let form = self.form("copy", fields, &state);
         // The button that skips obstacles is not shown again with the warnings.
         if state.warnings.is_some() && state.fields.contains("skip") {

@@ -118,6 +118,7 @@ struct EventChoices {
     concessions: BTreeSet<String>,
     /// Upcoming performances with their start times and venues.
     upcoming: Vec<(PerformanceId, u64, VenueId)>,
+    has_seats: bool,
 }
 
 /// Shows the codes and the form.
@@ -247,7 +248,8 @@ async fn build_page(
 
 impl EventChoices {
     fn new(organizer: &OrganizerContext, event: EventId) -> Self {
-        let (catalog, mut choices) = (organizer.app.replica.catalog_cache().read(), Self::default());
+        let mut choices = Self { has_seats: organizer.event_has_seats(event), ..Self::default() };
+        let catalog = organizer.app.replica.catalog_cache().read();
         // The last performance represents a venue that the event has left.
         let relevant = catalog.event_venues(event).flat_map(|venue| {
             let last = catalog.run_schedule(event, venue, 0..u64::MAX).next_back();
@@ -420,10 +422,14 @@ fn form_groups(organizer: &OrganizerContext, choices: &EventChoices) -> Vec<Fiel
     ];
     let mut access = vec![
         time("presale_from", localizer.t("promo-presale-from")).with_hint(localizer.t("promo-presale-hint")),
-        Field::text("kill_reason", localizer.t("promo-kill-reason"))
-            .with_max_chars(MAX_CODE_TEXT_CHARS)
-            .with_hint(localizer.t("promo-kill-reason-hint")),
     ];
+    if choices.has_seats {
+        access.push(
+            Field::text("kill_reason", localizer.t("promo-kill-reason"))
+                .with_max_chars(MAX_CODE_TEXT_CHARS)
+                .with_hint(localizer.t("promo-kill-reason-hint")),
+        );
+    }
     if !choices.concessions.is_empty() {
         let options = choices
             .concessions

@@ -289,7 +289,7 @@ impl TermsEditor {
         TermsPage {
             frame: organizer.layout(NavItem::Organize),
             trail: Vec::new(),
-            heading: localizer.t("rules-title"),
+            heading: localizer.t("rules-short"),
             lead: String::new(),
             problem: state.problem_view(),
             form,

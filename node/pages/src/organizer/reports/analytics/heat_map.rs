@@ -10,6 +10,7 @@ use marquee_http::Problem;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId};
 use marquee_services::selling::hall::HallMap;
+use marquee_services::selling::has_seats;
 use marquee_state::catalog::entity::Performance;
 
 use crate::organizer::access::OrganizerContext;
@@ -100,7 +101,11 @@ fn sample_performances(
 ) -> Vec<Arc<Performance>> {
     let (catalog, now_ms) = (organizer.app.replica.catalog_cache().read(), organizer.localizer.now_ms());
     let has_data = |performance: &Performance| {
-        performance.status == PerformanceStatus::Scheduled && performance.schedule.on_sale_from_ms <= now_ms
+        performance.status == PerformanceStatus::Scheduled
+            && performance.schedule.on_sale_from_ms <= now_ms
+            && catalog
+                .hall(performance.hall)
+                .is_some_and(|hall| has_seats(hall, performance.seat_map_version))
     };
     let mut all =
         catalog.event_schedule(event, 0..now_ms).rev().chain(catalog.event_schedule(event, now_ms..u64::MAX));
