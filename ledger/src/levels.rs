@@ -216,6 +216,9 @@ pub const OWN_CAPACITY: Level = Level(22);
 /// From this feature level on, tickets can have [attendees](crate::attendees), and an event can forbid transfers.
 pub const NAMED_TICKETS: Level = Level(22);
 
+/// From this feature level on, a new free order can be canceled until its performance starts.
+pub const FREE_CANCELLATIONS: Level = Level(22);
+
 /// A venue can be assigned to a box office, and moves there and back as the box office opens and closes. A cutover drops the
 /// charges and refunds whose order did not arrive.
 pub const ASSIGNED_VENUES: Level = Level(22);

@@ -87,6 +87,7 @@ pub mod erasure;
 mod error;
 pub mod exchange;
 mod extended;
+mod free_orders;
 pub mod gateway_calls;
 pub mod hall_schedule;
 pub mod history;

@@ -1,6 +1,6 @@
 /**
  * Saves the choices that change the price without reloading the checkout. The server renders the whole page, and only the order,
- * the notices and the button's label are taken from it, so the buyer's details and the payment form stay as they are.
+ * the notices, the cancellation terms and the button's label are taken from it, so the buyer's details and the payment form stay as they are.
  */
 
 import { announcer, make } from "./elements.js";
@@ -93,7 +93,7 @@ async function save(button) {
 function show(page) {
   const focused = order.contains(document.activeElement) ? document.activeElement?.id : "";
   const wasOpen = find("#code-box")?.hasAttribute("open");
-  for (const selector of ["#order", "#checkout-notices", "[data-testid=pay]"]) find(selector).replaceChildren(...find(selector, page).childNodes);
+  for (const selector of ["#order", "#checkout-notices", "#cancellation-terms", "[data-testid=pay]"]) find(selector).replaceChildren(...find(selector, page).childNodes);
   find("[data-testid=pay]").dataset.busy = find("[data-testid=pay]", page).dataset.busy;
   markLimits(order);
   if (wasOpen) find("#code-box")?.setAttribute("open", "");

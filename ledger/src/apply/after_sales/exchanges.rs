@@ -21,6 +21,7 @@ use crate::exchange::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacem
 use crate::history::Actor;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, PerformanceId, TicketId};
+use crate::levels;
 use crate::office::rows::OfficeRows;
 use crate::office::till::{DoorNote, Till};
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
@@ -212,7 +213,14 @@ impl LedgerEntry<'_> {
         }
         let is_reseating =
             order.total == replacement.credit && replacement.tickets.iter().all(|ticket| !ticket.is_used);
-        if keeps_rights && old.has_online_terms() && (is_reseating || !order.is_paid_at_counter()) {
+        // The late deadline of a free order must not make paid tickets refundable for longer.
+        let becomes_paid =
+            self.level >= levels::FREE_CANCELLATIONS && old.is_free_of_charge() && !order.is_free_of_charge();
+        if keeps_rights
+            && old.has_online_terms()
+            && !becomes_paid
+            && (is_reseating || !order.is_paid_at_counter())
+        {
             (order.refund_policy, order.cancel_until_ms) = (old.refund_policy, stored_until_ms);
             if order.is_paid_at_counter() && order.refund_policy.share_basis_points == 0 {
                 // Distinguishes the policy from the placeholder. A share of 0 has nothing to round.

@@ -223,6 +223,12 @@ impl LedgerEntry<'_> {
             if let Some(connected) = &mut order.choice.connected {
                 connected.fee = self.steps.fee_below(connected, charged);
             }
+            // Only the stored hold has the price before passes.
+            if let Some(policy) = hold.free_order_policy(order.refund_policy, self.level) {
+                order.refund_policy = policy;
+                order.cancel_until_ms =
+                    self.inventory_mut(order.performance)?.offer.terms.cancel_until_ms(policy);
+            }
             hold.order = Some(order.id);
             if due == 0 {
                 self.book_at_once(order, hold)?;

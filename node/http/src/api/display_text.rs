@@ -155,6 +155,15 @@ pub fn format_refund_policy(
     texts.with2("refund-until", "until", &until.text, "share", texts.percentage(share_basis_points))
 }
 
+/// Formats the cancellation terms of tickets that cost nothing as a sentence.
+pub fn format_free_order_terms(texts: Texts, until: &FormattedTime, is_open: bool) -> String {
+    if is_open {
+        texts.with("free-cancel-until", "until", &until.text)
+    } else {
+        texts.t("free-cancel-over").into_owned()
+    }
+}
+
 /// Formats the refund terms that currently apply to an order as a sentence.
 pub fn format_order_refund_terms(
     texts: Texts,
@@ -165,7 +174,7 @@ pub fn format_order_refund_terms(
     if order.kind() == OrderKind::GiftCardSale {
         return texts.t("card-sale-refund-terms").into_owned();
     }
-    if now_ms < order.whole_until_ms {
+    if now_ms < order.whole_until_ms && !order.is_free_of_charge() {
         let key = if order.has_online_terms() { "refund-after-move" } else { "counter-refund-after-move" };
         return texts.with(key, "until", when(order.whole_until_ms).text);
     }
@@ -178,6 +187,9 @@ pub fn format_order_refund_terms(
         return texts.t(pass_key("season-terms", is_standing)).into_owned();
     }
     let is_open = order.cancel_until_ms > now_ms;
+    if order.is_free_of_charge() {
+        return format_free_order_terms(texts, &when(order.cancel_until_ms), is_open);
+    }
     format_refund_policy(texts, order.refund_policy.share_basis_points, &when(order.cancel_until_ms), is_open)
 }
 

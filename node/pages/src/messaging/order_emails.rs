@@ -218,7 +218,12 @@ impl OrderEmailContext<'_> {
                 vec![unless_blocked("letter-booked-words")]
             }
             OrderNotice::Ticket { what: TicketNotice::Cancelled, .. } => {
-                reason.into_iter().chain([translate("letter-holder-cancelled-words")]).collect()
+                let key = if order.is_free_of_charge() {
+                    "letter-holder-free-canceled"
+                } else {
+                    "letter-holder-cancelled-words"
+                };
+                reason.into_iter().chain([translate(key)]).collect()
             }
             OrderNotice::Ticket { what: TicketNotice::Blocked, .. } => {
                 vec![translate("letter-blocked-words")]

@@ -213,7 +213,8 @@ impl MessageComposer {
             content.action = Some((texts.t("will-come").into_owned(), page));
         }
         if !order.cancellable_by_buyer(&[], now_ms).is_empty() {
-            content.instead = Some((texts.t("cannot-come").into_owned(), self.refund_url(order)));
+            let label = if order.is_free_of_charge() { "cancel-tickets" } else { "cannot-come" };
+            content.instead = Some((texts.t(label).into_owned(), self.refund_url(order)));
         }
     }
 

@@ -38,6 +38,8 @@ struct CancelPage {
     lines: Vec<CancellableTicket>,
     review: Option<CancellationReview>,
     policy: String,
+    /// Whether nothing was paid, so that the page shows no amounts.
+    is_free: bool,
     /// Valid tickets that the visitor cannot cancel.
     excluded: Vec<ExcludedTicket>,
     request: String,
@@ -159,12 +161,16 @@ fn build_page(
             is_chosen: ticket.gift.is_none(),
             place: words.place,
             label,
-            words: texts.with3(
-                "cancel-line",
-                ("kind", &words.kind),
-                ("price", &words.price),
-                ("refund", &refund),
-            ),
+            words: if order.is_free_of_charge() {
+                words.kind
+            } else {
+                texts.with3(
+                    "cancel-line",
+                    ("kind", &words.kind),
+                    ("price", &words.price),
+                    ("refund", &refund),
+                )
+            },
             whose: transfer_warning(texts, ticket),
             price: words.price,
             refund,
@@ -201,6 +207,7 @@ fn build_page(
             |at_ms| texts.format_time(at_ms, &details.zone, now_ms),
             now_ms,
         ),
+        is_free: order.is_free_of_charge(),
         excluded,
         request: random_token(),
     })
@@ -209,6 +216,9 @@ fn build_page(
 /// Explains how the refund reaches the buyer, part by part if the purchase was paid in several ways.
 fn describe_payouts(texts: Texts, purchase: &PurchaseView<'_>, preview: &RefundPreview) -> Cow<'static, str> {
     let order = purchase.order();
+    if order.is_free_of_charge() && preview.cards.is_empty() {
+        return texts.t("cancel-final");
+    }
     let is_manual =
         preview.quote.payout == Payout::BankTransfer && !order.is_on_invoice() && preview.quote.credited == 0;
     if preview.payouts.len() < 2 && !is_manual && preview.cards.is_empty() {

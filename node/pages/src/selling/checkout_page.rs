@@ -4,7 +4,9 @@ use askama::Template;
 use axum::http::{StatusCode, header};
 use axum::response::Response;
 use marquee_http::Problem;
-use marquee_http::api::display_text::{format_refund_policy, format_venue, title_with_formats};
+use marquee_http::api::display_text::{
+    format_free_order_terms, format_refund_policy, format_venue, title_with_formats,
+};
 use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::sold_cards::wording;
 use marquee_ledger::basket::MAX_HOLD_MS;
@@ -259,10 +261,9 @@ async fn build_page(
         form.holds().contains(id)
             || basket.lines.iter().all(|line| line.hold.performance != lost.performance.id)
     });
-    let policies = basket
-        .lines
-        .iter()
-        .map(|line| (line.details.event.facts.title.clone(), cancellation_policy_text(texts, line, now_ms)));
+    let policies = basket.lines.iter().map(|line| {
+        (line.details.event.facts.title.clone(), cancellation_policy_text(page_context, line, now_ms))
+    });
     let has_gateway = page_context.app.replica.context().has_gateway();
     Ok(CheckoutPage {
         frame,
@@ -407,7 +408,8 @@ fn format_hold_deadline(
 }
 
 /// Formats the cancellation policy shown before purchase.
-fn cancellation_policy_text(texts: Texts, line: &BasketLine, now_ms: u64) -> String {
+fn cancellation_policy_text(page_context: &PageContext, line: &BasketLine, now_ms: u64) -> String {
+    let texts = page_context.texts();
     if line.kind.is_in_package() {
         return texts.t(pass_key("season-terms", !line.details.has_seats())).into_owned();
     }
@@ -416,8 +418,13 @@ fn cancellation_policy_text(texts: Texts, line: &BasketLine, now_ms: u64) -> Str
         return texts.t("card-sale-refund-terms").into_owned();
     }
     let performance = &details.performance;
-    let policy = performance.sale.refund;
+    let level = office_level(&page_context.app.replica, performance.id.office());
+    let policy =
+        line.hold.free_order_policy(performance.sale.refund, level).unwrap_or(performance.sale.refund);
     let until_ms = performance.schedule.starts_at_ms.saturating_sub(policy.until_ms_before);
     let until = texts.format_time(until_ms, &details.zone, now_ms);
+    if line.hold.total() == 0 {
+        return format_free_order_terms(texts, &until, until_ms > now_ms);
+    }
     format_refund_policy(texts, policy.share_basis_points, &until, until_ms > now_ms)
 }

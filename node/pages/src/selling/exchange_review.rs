@@ -36,6 +36,8 @@ pub(crate) struct ExchangeReview {
     /// How a refund of the difference reaches the buyer, one sentence per part.
     pub(crate) payouts: Vec<String>,
     pub(crate) is_by_buyer: bool,
+    /// Whether the old tickets cost nothing, so that they have no refund terms to pass on.
+    pub(crate) was_free: bool,
 }
 
 /// The tickets on one side of an exchange.
@@ -117,7 +119,14 @@ impl ExchangeReview {
             Some(preview) => describe_refund_parts(texts, &purchase, &preview),
             None => Vec::new(),
         };
-        Ok(Some(Self { sides, rows, difference, payouts, is_by_buyer: replacement.by == Actor::Buyer }))
+        Ok(Some(Self {
+            sides,
+            rows,
+            difference,
+            payouts,
+            was_free: old.is_free_of_charge(),
+            is_by_buyer: replacement.by == Actor::Buyer,
+        }))
     }
 }
 

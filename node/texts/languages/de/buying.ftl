@@ -17,6 +17,9 @@ total = Summe
 seat-words = { $section }, Reihe { $row }, Platz { $seat }
 no-refund = Tickets können nicht zurückgegeben werden. Wird die Vorstellung abgesagt, erhalten Sie alles zurück.
 refund-until = Sie können bis { $until } stornieren und erhalten { $share } des Preises zurück. Wird die Vorstellung abgesagt, erhalten Sie alles zurück.
+free-cancel-until = Wenn Sie nicht kommen können, stornieren Sie bitte bis { $until }, damit jemand anderes kommen kann.
+free-cancel-over = Die Frist zum Stornieren dieser Tickets ist abgelaufen.
+free-tickets-canceled = Ihre Stornierung ist bestätigt. Danke für Ihre Nachricht.
 refund-after-move = Können Sie zum neuen Termin nicht, stornieren Sie bis { $until } und erhalten alles zurück.
 moved-from = Die Vorstellung wurde verlegt (ursprünglich { $before }). Ihre Tickets gelten für den neuen Termin.
 # Was Käufer zu einem neuen Beginn sagen können: auf der Seite der Buchung und in der E-Mail.

@@ -58,6 +58,7 @@ exchange-refund-reason = Preisdifferenz eines Umtauschs
 exchange-no-difference = Keine Differenz
 exchange-confirm = Umtausch bestätigen
 exchange-terms = Die bisherigen Tickets gelten, bis der Umtausch abgeschlossen ist. Innerhalb einer Vorstellung bleiben die Erstattungsbedingungen gleich. Für eine andere Vorstellung gelten die frühere Stornofrist und der niedrigere Erstattungsanteil der beiden Buchungen.
+exchange-terms-free = Die bisherigen Tickets gelten, bis der Umtausch abgeschlossen ist. Für kostenpflichtige Tickets und für eine andere Vorstellung gilt die frühere von zwei Stornofristen: Ihre bisherige oder die übliche der Vorstellung.
 exchange-complete = Ihre Tickets wurden umgetauscht
 exchange-complete-sign-in = Anmelden und neue Tickets ansehen
 exchange-complete-guest = Ihre neuen Tickets finden Sie über den Link in unserer E-Mail oder auf der Seite Ihrer bisherigen Buchung.

@@ -66,6 +66,7 @@ letter-blocked-words = Die Zahlung wurde bei der Bank des Käufers angefochten. 
 letter-valid-again = Ihr Ticket gilt wieder: { $title }
 letter-valid-again-words = Die Anfechtung der Zahlung ist beendet, und Ihr Ticket gilt wieder. Der Code kann sich geändert haben; verwenden Sie daher kein früheres Exemplar.
 letter-holder-cancelled-words = Dieses Ticket wurde storniert und gilt nicht mehr. Eine Erstattung geht an den Käufer.
+letter-holder-free-canceled = Dieses Ticket wurde storniert und gilt nicht mehr.
 letter-moved = Neuer Termin: { $title }
 # $before: Datum und Uhrzeit.
 letter-moved-words = Geplant war { $before }. Ihre Tickets bleiben gültig.

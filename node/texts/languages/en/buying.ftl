@@ -20,6 +20,9 @@ total = Total
 seat-words = { $section }, row { $row }, seat { $seat }
 no-refund = Tickets are non-refundable. If the performance is canceled, you get a full refund.
 refund-until = You can cancel until { $until } and get { $share } of the price back. If the performance is canceled, you get a full refund.
+free-cancel-until = If you cannot come, please cancel by { $until }, so that somebody else can.
+free-cancel-over = The deadline for canceling these tickets has passed.
+free-tickets-canceled = Your cancellation is confirmed. Thank you for letting us know.
 refund-after-move = If you cannot come, cancel by { $until } for a full refund.
 moved-from = This performance was rescheduled from { $before }. Your tickets are valid for the new time.
 # The buyer's options after a rescheduling, on the booking page and in the e-mail.

@@ -58,6 +58,7 @@ exchange-refund-reason = Price difference of an exchange
 exchange-no-difference = No difference
 exchange-confirm = Confirm the exchange
 exchange-terms = The current tickets stay valid until the exchange is complete. The refund terms stay the same within a performance. Tickets for another performance have the earlier cancellation deadline and the lower refund share of the two bookings.
+exchange-terms-free = The current tickets stay valid until the exchange is complete. Paid tickets and tickets for another performance get the earlier of two cancellation deadlines: your current one and the usual one of their performance.
 exchange-complete = Your tickets have been exchanged
 exchange-complete-sign-in = Sign in to see your new tickets
 exchange-complete-guest = To see your new tickets, open the link in our e-mail or on the page of your previous booking.

@@ -17,7 +17,7 @@ site-description = Tickets for theater, concerts, movies, sports and museums.
 search = Search
 search-everything = Everything
 more-menu = More
-how-refunds-work = How refunds work
+how-refunds-work = How canceling works
 # The price in brackets is shown larger.
 from-price = from [{ $price }]
 sold-out-except-wheelchair = Sold out, except for wheelchair spaces

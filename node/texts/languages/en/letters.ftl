@@ -67,6 +67,7 @@ letter-blocked-words = The payment is disputed with the buyer’s bank. Tickets 
 letter-valid-again = Your ticket is valid again: { $title }
 letter-valid-again-words = The payment dispute has ended, and your ticket is valid again. Its code may have changed, so do not use an earlier copy.
 letter-holder-cancelled-words = This ticket was cancelled. It is no longer valid; any refund goes to the buyer.
+letter-holder-free-canceled = This ticket was canceled, and is no longer valid.
 letter-moved = New time: { $title }
 # $before: date and time.
 letter-moved-words = It was originally scheduled for { $before }. Your tickets stay valid.

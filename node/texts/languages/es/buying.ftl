@@ -17,6 +17,9 @@ total = Total
 seat-words = { $section }, fila { $row }, butaca { $seat }
 no-refund = Las entradas no se pueden devolver. Si se cancela la función, recibirá el importe íntegro.
 refund-until = Puede cancelar hasta el { $until } y recuperar el { $share } del precio. Si se cancela la función, recibirá el importe íntegro.
+free-cancel-until = Si no puede asistir, cancele antes del { $until } para que otra persona pueda venir.
+free-cancel-over = El plazo para cancelar estas entradas ha terminado.
+free-tickets-canceled = Su cancelación está confirmada. Gracias por avisarnos.
 refund-after-move = Si no puede asistir, cancele hasta el { $until } y recuperará todo el importe.
 moved-from = La función, prevista para el { $before }, ha cambiado de fecha. Sus entradas siguen siendo válidas.
 # Lo que quien compró puede decir de un nuevo comienzo: en la página de la reserva y en el correo.

@@ -58,6 +58,7 @@ exchange-refund-reason = Diferencia de precio de un cambio
 exchange-no-difference = Sin diferencia
 exchange-confirm = Confirmar el cambio
 exchange-terms = Las entradas actuales siguen siendo válidas hasta que se complete el cambio. Dentro de una función, las condiciones de reembolso no cambian. Las entradas de otra función tienen el plazo de cancelación más temprano y el porcentaje de reembolso más bajo de las dos reservas.
+exchange-terms-free = Las entradas actuales siguen siendo válidas hasta que se complete el cambio. Las entradas de pago y las de otra función tienen el más temprano de dos plazos de cancelación: el suyo actual y el habitual de su función.
 exchange-complete = Sus entradas se han cambiado
 exchange-complete-sign-in = Inicie sesión para ver sus entradas nuevas
 exchange-complete-guest = Para ver sus entradas nuevas, abra el enlace de nuestro correo o de la página de su reserva anterior.

@@ -66,6 +66,7 @@ letter-blocked-words = El pago está en disputa en el banco del comprador. Las e
 letter-valid-again = Su entrada vuelve a ser válida: { $title }
 letter-valid-again-words = La disputa del pago ha terminado y su entrada vuelve a ser válida. El código puede haber cambiado, así que no use una copia anterior.
 letter-holder-cancelled-words = Esta entrada fue anulada. Ya no sirve para entrar; cualquier devolución va a quien la compró.
+letter-holder-free-canceled = Esta entrada se ha cancelado y ya no es válida.
 letter-moved = Nueva fecha: { $title }
 # $before: fecha y hora.
 letter-moved-words = Estaba previsto para { $before }. Sus entradas siguen siendo válidas.

@@ -123,7 +123,7 @@ pub(crate) struct OrderBody {
     history: Vec<HistoryEntryBody>,
     /// The refund policy agreed at purchase.
     refund_policy: RefundPolicyBody,
-    /// Deadline for cancellation by the buyer.
+    /// Deadline for cancellation by the buyer. For a free order, it is usually the start of the performance.
     cancel_until: String,
     /// Ids of the tickets that the buyer can cancel now. Excludes used and transferred tickets, and those sold
     /// by a box office or reseller. Tickets with a group discount may have to be canceled together.

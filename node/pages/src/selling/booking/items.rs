@@ -91,6 +91,7 @@ pub(super) struct RescheduleNotice {
     pub(super) can_confirm: bool,
     pub(super) has_confirmed: bool,
     pub(super) can_refund: bool,
+    pub(super) is_free: bool,
 }
 
 /// An item as one visitor sees it.
@@ -290,6 +291,7 @@ impl ItemContext<'_> {
             can_confirm: false,
             has_confirmed: false,
             can_refund: false,
+            is_free: order.is_free_of_charge(),
         };
         if order.valid_tickets().next().is_some() && app.now_ms() < order.whole_until_ms {
             let terms = app.selling.ledger_performance(order.performance)?.map(|sold| sold.terms);

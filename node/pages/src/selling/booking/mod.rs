@@ -129,7 +129,11 @@ pub(crate) async fn show_booking(
     page.result = match notice.as_str() {
         "canceled" if has_cancelled => {
             page.confirmation = None;
-            Some(("good", texts.t("confirmation-tickets-canceled")))
+            let is_free = stored.order.is_free_of_charge();
+            Some((
+                "good",
+                texts.t(if is_free { "free-tickets-canceled" } else { "confirmation-tickets-canceled" }),
+            ))
         }
         "corrected" => Some(("good", texts.t("confirmation-corrected"))),
         "not-corrected" => Some(("warn", texts.t("confirmation-not-corrected"))),
