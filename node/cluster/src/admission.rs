@@ -185,6 +185,7 @@ impl ConfinedSender<'_> {
             ExtendedQuery::LatestReviews(_) | ExtendedQuery::Providers(_) => true,
             ExtendedQuery::EndpointCreators(_)
             | ExtendedQuery::Books(_)
+            | ExtendedQuery::DoorRules(_)
             | ExtendedQuery::Cards(_)
             | ExtendedQuery::GuestPeriods(_)
             | ExtendedQuery::Chargebacks(_)

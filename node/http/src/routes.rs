@@ -436,6 +436,7 @@ routes! {
     DELETE "/v1/performances/{id}"                                Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.delete") needs Prepare => PERFORMANCE_DELETE;
     POST   "/v1/performances/{id}/cancellation"                   Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.cancellation.create") needs Prepare => PERFORMANCE_CANCELLATION;
     POST   "/v1/performances/{id}/reschedule"                     Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.reschedule.create") needs Prepare => PERFORMANCE_RESCHEDULE;
+    POST   "/v1/performances/{id}/repetitions"                    Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.repetitions.create") needs Prepare => PERFORMANCE_REPETITIONS;
     GET    "/v1/price-lists"                                      Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PRICE_LISTS;
     POST   "/v1/price-lists"                                      Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("price-lists.create") +DryRun needs Prepare => PRICE_LISTS_POST;
     GET    "/v1/price-lists/{id}"                                 Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PRICE_LIST;

@@ -296,7 +296,7 @@ test("a theater with a hall publishes six performances with two ticket types and
   await fill(page, { Title: "Uncle Vanya", "Duration in minutes": "140" });
   await field(page, "Type").selectOption("theatre");
   await follow(page, "Create event");
-  await follow(page, "New series");
+  await follow(page, "Repeat");
   await fill(page, { "First day": day(4), "Last day": day(13), "Times 1": "19:30" });
   for (const name of ["Thu", "Fri", "Sat"]) await page.getByRole("checkbox", { name }).check();
   await group(page, "Ticket types").getByRole("button", { name: "Add" }).click();

@@ -76,6 +76,7 @@ extended_queries! {
     CustomerTotals(super::customers::IndexedCustomerTotals),
     SessionCredential(super::accounts::SessionCredentialQuery),
     ClerkOffices(super::branches::ClerkOfficesQuery),
+    DoorRules(super::door_rules::DoorRulesQuery),
     Cards(super::cards::CardsQuery),
     Books(super::books::BooksQuery),
     GuestPeriods(super::books::GuestPeriodsQuery),

@@ -21,6 +21,7 @@ pub mod debts;
 pub mod demand;
 pub mod discarded;
 pub mod disputes;
+pub mod door_rules;
 pub mod erasure;
 pub mod extended;
 pub mod extras;

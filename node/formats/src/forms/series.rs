@@ -1,10 +1,11 @@
 //! The input form for a series of performances: weekdays and times of day within a date range.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
-use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time, Weekday};
 use jiff::tz::TimeZone;
+use jiff::{SignedDuration, Timestamp};
 use marquee_ledger::plural::counted;
 use marquee_state::catalog::validation::{self, FieldFaults};
 
@@ -14,9 +15,11 @@ use crate::datetime::{self, ParseDateTimeError};
 
 /// Maximum number of performances created at once.
 pub const SERIES_PERFORMANCES_MAX: usize = 5_000;
+/// The shortest and the longest interval between the starts of a day, in minutes.
+pub const INTERVAL_MINUTES: RangeInclusive<u32> = 5..=720;
 /// Maximum length of a series, in days.
 const DAYS_MAX: i32 = 5 * 366;
-/// Maximum number of start times per day.
+/// Maximum number of listed start times per day.
 const TIMES_PER_DAY_MAX: usize = 24;
 /// Maximum number of errors reported for nonexistent or ambiguous local times.
 const REPORTED_ERRORS_MAX: usize = 5;
@@ -67,7 +70,35 @@ impl SeriesForm {
     ) -> Option<Vec<SeriesStart>> {
         let days = self.expand_days(faults);
         let times = self.parse_times(faults);
-        let (days, times) = (days?, times?);
+        let starts = Self::combine(&days?, &times?, zone, faults)?;
+        check_first_start(&starts, now_ms, faults);
+        Some(starts)
+    }
+
+    /// Like [`start_times`](Self::start_times), with the [`interval_times`] instead of the listed ones. Omits the starts that have
+    /// already passed today.
+    pub fn start_times_every(
+        &self,
+        times: &[Time],
+        zone: &TimeZone,
+        now_ms: u64,
+        faults: &mut FieldFaults,
+    ) -> Option<Vec<SeriesStart>> {
+        let mut starts = Self::combine(&self.expand_days(faults)?, times, zone, faults)?;
+        if starts.last().is_some_and(|last| last.at_ms > now_ms) {
+            let today = to_local(now_ms, zone).date();
+            starts.retain(|start| start.at_ms > now_ms || start.local.date() < today);
+        }
+        check_first_start(&starts, now_ms, faults);
+        Some(starts)
+    }
+
+    fn combine(
+        days: &[Date],
+        times: &[Time],
+        zone: &TimeZone,
+        faults: &mut FieldFaults,
+    ) -> Option<Vec<SeriesStart>> {
         if days.is_empty() {
             faults.add("/weekdays", "none of these weekdays falls between the first and the last day");
             return None;
@@ -94,9 +125,6 @@ impl SeriesForm {
                     faults.add("/times", format!("{wrong}, or leave that day out"));
                 }
             }
-        }
-        if starts.first().is_some_and(|first| first.at_ms <= now_ms) {
-            faults.add("/from", "the first performance would begin in the past");
         }
         Some(starts)
     }
@@ -140,6 +168,30 @@ impl SeriesForm {
     }
 }
 
+/// Returns the times of day at a fixed interval from `first_time` to at most `last_time`, adding errors to `faults`.
+pub fn interval_times(
+    first_time: &str,
+    last_time: &str,
+    every_minutes: u32,
+    faults: &mut FieldFaults,
+) -> Option<Vec<Time>> {
+    let first = parse_time_field("/first_time", first_time, faults);
+    let last = parse_time_field("/last_time", last_time, faults);
+    if !INTERVAL_MINUTES.contains(&every_minutes) {
+        let (least, most) = INTERVAL_MINUTES.into_inner();
+        faults.add("/every_minutes", format!("must be between {least} and {most} minutes"));
+        return None;
+    }
+    let (first, last) = (first?, last?);
+    if last < first {
+        faults.add("/last_time", "must not be before the first time");
+        return None;
+    }
+    let step = SignedDuration::from_mins(every_minutes.into());
+    let times = std::iter::successors(Some(first), |time| time.checked_add(step).ok());
+    Some(times.take_while(|time| *time <= last).collect())
+}
+
 /// Records an error at `pointer` if `at_ms` is not in the future.
 pub fn check_not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut FieldFaults) {
     if at_ms <= now_ms {
@@ -150,8 +202,25 @@ pub fn check_not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut Field
 /// Formats a timestamp as local time for an input field: `2026-12-05T19:30`.
 #[must_use]
 pub fn format_local_minute(at_ms: u64, zone: &TimeZone) -> String {
+    to_local(at_ms, zone).strftime("%Y-%m-%dT%H:%M").to_string()
+}
+
+fn to_local(at_ms: u64, zone: &TimeZone) -> DateTime {
     let at = i64::try_from(at_ms).ok().and_then(|at| Timestamp::from_millisecond(at).ok());
-    zone.to_datetime(at.unwrap_or(Timestamp::MAX)).strftime("%Y-%m-%dT%H:%M").to_string()
+    zone.to_datetime(at.unwrap_or(Timestamp::MAX))
+}
+
+fn check_first_start(starts: &[SeriesStart], now_ms: u64, faults: &mut FieldFaults) {
+    if starts.first().is_some_and(|first| first.at_ms <= now_ms) {
+        faults.add("/from", "the first performance would begin in the past");
+    }
+}
+
+fn parse_time_field(pointer: &str, text: &str, faults: &mut FieldFaults) -> Option<Time> {
+    if text.trim().is_empty() {
+        return faults.ok_or_record(pointer, Err("must not be empty"));
+    }
+    faults.ok_or_record(pointer, datetime::parse_time(text))
 }
 
 fn parse_date_field(pointer: &str, text: &str, faults: &mut FieldFaults) -> Option<Date> {
@@ -204,6 +273,28 @@ mod tests {
                 "2026-12-13T19:30:00",
             ]
         );
+    }
+
+    #[test]
+    fn interval_fills_each_day_and_omits_what_has_passed_today() {
+        let form = series_form("2026-12-05", "2026-12-06", &["sat", "sun"], "", "");
+        let expand = |first: &str, last: &str, minutes, now: &str| {
+            let now_ms = validation::parse_instant(now, &TimeZone::UTC).unwrap();
+            let mut faults = FieldFaults::default();
+            let times = interval_times(first, last, minutes, &mut faults);
+            let starts =
+                times.and_then(|times| form.start_times_every(&times, &TimeZone::UTC, now_ms, &mut faults));
+            let starts = starts.unwrap_or_default().into_iter();
+            let starts: Vec<_> = starts.map(|start| start.local.strftime("%d %H:%M").to_string()).collect();
+            faults.finish().map_or_else(|faults| faults[0].pointer.clone(), |()| starts.join(", "))
+        };
+        let morning = "2026-12-05T10:10";
+        assert_eq!(expand("10:00", "11:00", 30, morning), "05 10:30, 05 11:00, 06 10:00, 06 10:30, 06 11:00");
+        assert_eq!(expand("23:00", "23:59", 45, morning), "05 23:00, 05 23:45, 06 23:00, 06 23:45");
+        assert_eq!(expand("10:00", "11:00", 30, "2026-12-06T09:00"), "/from");
+        assert_eq!(expand("10:00", "09:00", 30, morning), "/last_time");
+        assert_eq!(expand("", "11:00", 30, morning), "/first_time");
+        assert_eq!(expand("10:00", "11:00", 0, morning), "/every_minutes");
     }
 
     #[test]

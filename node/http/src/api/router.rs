@@ -17,11 +17,11 @@ use crate::web::precompressed::CachedBody;
 use crate::{
     App, Problem, accounts, accounts::export, accounts::follows, accounts::lists, accounts::sessions,
     api::docs, api::openapi, catalog::events, catalog::halls, catalog::images, catalog::performances,
-    catalog::reviews, catalog::seating_plans, catalog::venues, cluster, cluster::nearest,
-    messaging::announcements, messaging::notifications, messaging::preferences, messaging::scheduled, office,
-    routes, search, selling::analytics, selling::bookings, selling::holds, selling::kills, selling::payments,
-    selling::seats, selling::tickets, selling::waitlist, selling::wallets, support, webhooks::endpoints,
-    webhooks::incoming,
+    catalog::repetitions, catalog::reviews, catalog::seating_plans, catalog::venues, cluster,
+    cluster::nearest, messaging::announcements, messaging::notifications, messaging::preferences,
+    messaging::scheduled, office, routes, search, selling::analytics, selling::bookings, selling::holds,
+    selling::kills, selling::payments, selling::seats, selling::tickets, selling::waitlist, selling::wallets,
+    support, webhooks::endpoints, webhooks::incoming,
 };
 
 /// Builds the router for the API and its documentation.
@@ -93,6 +93,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(seating_plans::router(app))
         .merge(crate::catalog::imports::router(app))
         .merge(performances::router(app))
+        .merge(repetitions::router(app))
         .merge(crate::catalog::terms::router(app))
         .merge(analytics::router(app))
         .merge(crate::selling::accounting::router(app))

@@ -10,6 +10,7 @@ pub mod layout_cache;
 pub mod organizer_access;
 pub(crate) mod performances;
 pub mod publishing;
+pub(crate) mod repetitions;
 pub mod reviews;
 pub(crate) mod seating_plans;
 pub(crate) mod terms;

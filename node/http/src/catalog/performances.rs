@@ -545,7 +545,7 @@ impl OfferTerms {
 }
 
 /// Looks up a performance in the catalog, including those of drafts.
-fn find_performance(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
+pub(super) fn find_performance(app: &App, id: PerformanceId) -> Result<Arc<Performance>, Problem> {
     let copy = app.replica.catalog_cache();
     if !copy.may_contain(id.0) {
         return Err(Problem::new(kinds::UNKNOWN_PERFORMANCE));

@@ -11,6 +11,7 @@ mod placement;
 pub mod planner;
 pub mod publishing;
 pub mod quotas;
+pub mod repetition;
 mod restrictions;
 pub mod reviews;
 pub mod scheduling;

@@ -26,10 +26,12 @@ pub(super) const HALL_IN_USE: &str = "the hall is in use at that time";
 
 /// A performance to create.
 pub struct NewPerformance {
-    event: EventId,
-    hall: HallId,
-    offer: PerformanceOffer,
+    pub(super) event: EventId,
+    pub(super) hall: HallId,
+    pub(super) offer: PerformanceOffer,
     extension: RecordExtension,
+    /// Whether it shares the hall only with its own event, as the slots of timed entry do.
+    pub(super) is_timed_slot: bool,
 }
 
 /// Whether a new performance fits into its hall.
@@ -60,7 +62,33 @@ impl NewPerformance {
         offer: PerformanceOffer,
         extension: RecordExtension,
     ) -> Self {
-        Self { event, hall, offer, extension }
+        Self { event, hall, offer, extension, is_timed_slot: false }
+    }
+
+    /// Returns a stored performance that occupies the hall at that time. A timed slot ignores those of its own event.
+    #[must_use]
+    pub fn find_obstacle(&self, catalog: &CatalogIndex) -> Option<PerformanceId> {
+        let schedule = self.offer.schedule;
+        if !self.is_timed_slot {
+            return find_conflict(catalog, self.event, self.hall, schedule);
+        }
+        let until_ms = end_ms(catalog, self.event, schedule);
+        catalog
+            .unfinished_at_venue(catalog.hall(self.hall)?.venue, schedule.starts_at_ms)
+            .take_while(|other| other.schedule.starts_at_ms < until_ms)
+            .find(|other| {
+                other.hall == self.hall
+                    && other.event != self.event
+                    && other.status == PerformanceStatus::Scheduled
+                    && other.schedule.occupied_until_ms() > schedule.starts_at_ms
+            })
+            .map(|other| other.id)
+    }
+
+    /// Returns the start in Unix milliseconds.
+    #[must_use]
+    pub const fn starts_at_ms(&self) -> u64 {
+        self.offer.schedule.starts_at_ms
     }
 
     fn to_action(&self) -> Action {
@@ -79,7 +107,13 @@ impl CatalogWriter {
     pub fn check_slots(&self, performances: &[NewPerformance]) -> Vec<SlotStatus> {
         let catalog = self.replica.catalog_cache().read();
         let mut checker = SlotChecker::new(&catalog);
-        performances.iter().map(|new| checker.claim(new.event, new.hall, new.offer.schedule)).collect()
+        let status = |new: &NewPerformance| match checker.claim(new.event, new.hall, new.offer.schedule) {
+            SlotStatus::Free if new.is_timed_slot && new.find_obstacle(&catalog).is_some() => {
+                SlotStatus::HallInUse
+            }
+            status => status,
+        };
+        performances.iter().map(status).collect()
     }
 
     /// Runs the checks of [`create_performances`](Self::create_performances), and writes nothing.
@@ -156,7 +190,7 @@ impl CatalogWriter {
 
     /// Names the stored performance that occupies the hall. Without one, the request overlaps itself.
     fn describe_overlap(&self, new: &NewPerformance) -> Problem {
-        match find_conflict(&self.replica.catalog_cache().read(), new.event, new.hall, new.offer.schedule) {
+        match new.find_obstacle(&self.replica.catalog_cache().read()) {
             Some(by) => WriteError::HallTaken { by, detail: self.describe_hall_conflict(by) }.into(),
             None => Problem::invalid("/starts_at", HALL_IN_USE),
         }
@@ -211,7 +245,7 @@ fn find_conflict(
     Some(catalog.find_hall_conflict(catalog.hall(hall)?, None, schedule.starts_at_ms, until_ms)?.id)
 }
 
-fn end_ms(catalog: &CatalogIndex, event: EventId, schedule: Schedule) -> u64 {
+pub(super) fn end_ms(catalog: &CatalogIndex, event: EventId, schedule: Schedule) -> u64 {
     let length_ms =
         catalog.event_or_draft(event).map_or(DEFAULT_DURATION_MS, |event| event.facts.length_ms());
     schedule.starts_at_ms.saturating_add(length_ms)

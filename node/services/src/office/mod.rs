@@ -9,6 +9,7 @@
 //!
 //! A function that takes a [`RequestContext`](crate::RequestContext) authorizes the request. For the others, the caller does.
 
+pub mod admission_window;
 pub mod allotments;
 pub mod branches;
 pub mod clerk_offices;

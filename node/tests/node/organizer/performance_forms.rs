@@ -164,7 +164,7 @@ async fn series_is_previewed_and_created_once() {
     let mut browser = organizer_browser(&show.house);
     let path = format!("/organizer/events/{}/series", show.event);
     let form = browser.get(&path).await;
-    assert_page(&form, 200, "New series");
+    assert_page(&form, 200, "Repeat");
     let hall = {
         let before = body_text(&form).split_once(" selected").unwrap().0;
         before.rsplit("value=\"").next().unwrap().split('"').next().unwrap().to_owned()
@@ -184,7 +184,7 @@ async fn series_is_previewed_and_created_once() {
     ]);
     // In Los Angeles, daylight saving time starts on Sunday, March 8, 2099.
     let gap = browser.submit(&form, &path, &base).await;
-    assert_page(&gap, 422, "New series");
+    assert_page(&gap, 422, "Repeat");
     assert_eq!(invalid_fields(&gap), ["times"]);
     assert!(body_text(&gap).contains("2099-03-08T02:30:00"), "{}", body_text(&gap));
     let backwards = browser.submit(&form, &path, &override_fields(&base, &[("until", "2099-02-01")])).await;
@@ -201,7 +201,7 @@ async fn series_is_previewed_and_created_once() {
 
     let good = override_fields(&base, &[("except", "2099-03-08")]);
     let seen = browser.submit(&form, &path, &good).await;
-    assert_page(&seen, 200, "New series");
+    assert_page(&seen, 200, "Repeat");
     assert_eq!(element_text(&seen, "preview-count"), "16 performances will be created");
     assert!(!body_text(&seen).contains("Mar 8, 2099"));
     let count = async || {

@@ -40,7 +40,7 @@ org-step-hall-words = Nur für feste Sitzplätze: Zeichnen Sie Reihen und Bereic
 org-step-event = Eine Veranstaltung
 org-step-event-words = Was gezeigt wird: Titel, Mitwirkende, Beschreibung.
 org-step-dates = Termine und Preise
-org-step-dates-words = Ein einzelner Termin oder gleich eine ganze Reihe.
+org-step-dates-words = Legen Sie einen Termin an, oder wiederholen Sie die Veranstaltung an vielen Tagen.
 
 org-venues = Spielstätten
 org-venue-new = Neue Spielstätte
@@ -180,7 +180,7 @@ org-table-update = Tabelle aktualisieren
 org-refund-policy = Stornobedingungen
 org-refund-policy-hint = Was Sie selbst absagen, wird ganz erstattet, sofern Sie keinen niedrigeren Betrag wählen.
 org-refund-hours = Stornierbar bis (Stunden vor Beginn)
-org-refund-hours-hint = 24 heißt: bis einen Tag davor.
+org-refund-hours-hint = 24 heißt: bis einen Tag davor. Kostenlose Bestellungen sind bis zum Beginn stornierbar, außer bei einer Gebühr von 100 %.
 org-fee = Gebühr in Prozent des Preises
 org-fee-hint = Was Sie behalten. 100 heißt, dass nichts zurückgeht.
 org-limits = Limits
@@ -198,7 +198,7 @@ org-seat-map-current = Aktueller (Version { $version })
 org-seat-map-latest = Der neueste des Saals (Version { $version })
 org-seat-map-hint = Wird abgelehnt, wenn vergebene Plätze verloren gingen.
 
-org-series-new = Neue Terminreihe
+org-series-new = Wiederholen
 org-series-preview = Vorschau der Termine
 org-series-make = Alle anlegen
 org-series-make-hint = Noch ist nichts angelegt.
@@ -236,6 +236,28 @@ org-series-from = Erster Tag
 org-series-until = Letzter Tag
 org-weekdays = Wochentage
 org-series-times = Uhrzeiten
+org-series-each-day = An jedem Tag
+org-series-listed-times = Zu bestimmten Uhrzeiten
+org-series-every = Alle { $minutes } Minuten
+org-series-first-time = Erste Uhrzeit
+org-series-last-time = Letzte Uhrzeit
+org-fault-time-order = Die letzte Uhrzeit darf nicht vor der ersten liegen.
+org-series-window = Einlasszeitraum
+org-series-window-hint = Außerhalb dieses Zeitraums weist der Einlass ein Ticket ab. Bei einem leeren Feld gelten die Einlassregeln des Veranstaltungsorts: standardmäßig beliebig früh und bis nach dem Ende.
+org-series-opens = Einlass ab (Minuten vor Beginn)
+org-series-closes = Einlass bis (Minuten nach Beginn)
+org-series-opens-at = { $count ->
+    [one] Der Einlass öffnet jeweils eine Minute vor Beginn.
+   *[other] Der Einlass öffnet jeweils { $count } Minuten vor Beginn.
+}
+org-series-closes-at = { $count ->
+    [one] Der Einlass schließt jeweils eine Minute nach Beginn.
+   *[other] Der Einlass schließt jeweils { $count } Minuten nach Beginn.
+}
+org-series-existing-window = { $count ->
+    [one] Ein Termin besteht bereits. Nur sein Einlasszeitraum ändert sich.
+   *[other] { $count } Termine bestehen bereits. Nur ihr Einlasszeitraum ändert sich.
+}
 org-series-except = Außer am
 org-sale = Verkauf
 org-doors-before = Einlass, Minuten davor
@@ -566,10 +588,7 @@ org-fault-no-time = { $word } ist keine Uhrzeit. Schreiben Sie Uhrzeiten wie 19:
 org-fault-no-times = Schreiben Sie mindestens eine Uhrzeit, etwa 19:30.
 org-fault-no-weekday = Wählen Sie mindestens einen Wochentag.
 org-fault-no-days = Keiner dieser Tage liegt zwischen dem ersten und dem letzten.
-org-fault-many = { $count ->
-    [one] { $count } Termin
-   *[other] { $count } Termine
-} sind zu viele auf einmal: höchstens { $most }.
+org-fault-many = Sie können höchstens { $most } Termine auf einmal anlegen, und dies sind { $count }.
 org-fault-backwards = Der letzte Tag darf nicht vor dem ersten liegen.
 org-fault-long = Höchstens fünf Jahre nach dem ersten Tag.
 org-fault-past = Das liegt in der Vergangenheit.

@@ -40,7 +40,7 @@ org-step-hall-words = Only for reserved seats: draw rows and areas, and assign p
 org-step-event = An event
 org-step-event-words = Add a title, performers and a description.
 org-step-dates = Dates and prices
-org-step-dates-words = Schedule one performance or a whole series.
+org-step-dates-words = Schedule one performance, or repeat the event on many days.
 
 org-venues = Venues
 org-venue-new = New venue
@@ -180,7 +180,7 @@ org-table-update = Update price table
 org-refund-policy = Cancellation policy
 org-refund-policy-hint = Tickets that you cancel yourself are refunded in full, unless you choose a lower amount.
 org-refund-hours = Cancellation deadline (hours before the start)
-org-refund-hours-hint = For example, 24 allows cancellation until one day before.
+org-refund-hours-hint = For example, 24 allows cancellation until one day before. Free orders can be canceled until the start, unless the fee is 100%.
 org-fee = Cancellation fee (% of the price)
 org-fee-hint = The share you keep. 100 means no refund.
 org-limits = Limits
@@ -198,7 +198,7 @@ org-seat-map-current = Current (version { $version })
 org-seat-map-latest = Latest (version { $version })
 org-seat-map-hint = You cannot switch to a version that removes sold or held seats.
 
-org-series-new = New series
+org-series-new = Repeat
 org-series-preview = Preview dates
 org-series-make = Create all
 org-series-make-hint = Nothing has been created yet.
@@ -230,12 +230,34 @@ org-series-existing = { $count ->
 org-series-interrupted = { $count ->
     [one] One performance was created before this error.
    *[other] { $count } performances were created before this error.
-} Preview the series again to create the rest.
+} Preview the dates again to create the rest.
 org-series-share = Let them share the hall
 org-series-from = First day
 org-series-until = Last day
 org-weekdays = Days of the week
 org-series-times = Times
+org-series-each-day = Each day
+org-series-listed-times = At certain times
+org-series-every = Every { $minutes } minutes
+org-series-first-time = First time
+org-series-last-time = Last time
+org-fault-time-order = The last time must not be before the first time.
+org-series-window = Admission window
+org-series-window-hint = The door refuses a ticket outside this window. An empty field keeps the venue’s door rules, which by default admit at any earlier time and until after the end.
+org-series-opens = Admit from (minutes before the start)
+org-series-closes = Admit until (minutes after the start)
+org-series-opens-at = { $count ->
+    [one] Admission opens one minute before each start.
+   *[other] Admission opens { $count } minutes before each start.
+}
+org-series-closes-at = { $count ->
+    [one] Admission closes one minute after each start.
+   *[other] Admission closes { $count } minutes after each start.
+}
+org-series-existing-window = { $count ->
+    [one] One performance already exists. Only its admission window changes.
+   *[other] { $count } performances already exist. Only their admission window changes.
+}
 org-series-except = Skip dates
 org-sale = Sales period
 org-doors-before = Doors open (minutes before the start)
@@ -566,7 +588,7 @@ org-fault-no-time = { $word } is not a valid time. Enter times such as 19:30 or 
 org-fault-no-times = Enter at least one time, such as 19:30.
 org-fault-no-weekday = Choose at least one day of the week.
 org-fault-no-days = None of the selected weekdays falls between the first and last day.
-org-fault-many = You can create at most { $most } performances at once, and this series has { $count }.
+org-fault-many = You can create at most { $most } performances at once, and these are { $count }.
 org-fault-backwards = The last day must not be before the first.
 org-fault-long = The last day must be within five years of the first.
 org-fault-past = This is in the past.

@@ -40,7 +40,7 @@ org-step-hall-words = Solo para butacas numeradas: dibuje filas y zonas y asigne
 org-step-event = Un evento
 org-step-event-words = Qué se presenta: título, artistas, descripción.
 org-step-dates = Fechas y precios
-org-step-dates-words = Una función o toda una serie de una vez.
+org-step-dates-words = Programe una función o repita el evento en muchos días.
 
 org-venues = Recintos
 org-venue-new = Nuevo recinto
@@ -180,7 +180,7 @@ org-table-update = Actualizar la tabla
 org-refund-policy = Política de cancelación
 org-refund-policy-hint = Lo que usted cancele se devuelve por completo, salvo que elija un importe menor.
 org-refund-hours = Cancelable hasta (horas antes del comienzo)
-org-refund-hours-hint = 24 significa hasta un día antes.
+org-refund-hours-hint = 24 significa: hasta un día antes. Los pedidos gratuitos se pueden cancelar hasta el comienzo, salvo que el cargo sea del 100 %.
 org-fee = Cargo en porcentaje del precio
 org-fee-hint = Lo que usted retiene. 100 significa que no se devuelve nada.
 org-limits = Límites
@@ -198,7 +198,7 @@ org-seat-map-current = Actual (versión { $version })
 org-seat-map-latest = El último de la sala (versión { $version })
 org-seat-map-hint = Se rechaza si se perdieran plazas ocupadas.
 
-org-series-new = Nueva serie
+org-series-new = Repetir
 org-series-preview = Vista previa de fechas
 org-series-make = Crearlas todas
 org-series-make-hint = Aún no se ha creado nada.
@@ -236,6 +236,28 @@ org-series-from = Primer día
 org-series-until = Último día
 org-weekdays = Días de la semana
 org-series-times = Horas
+org-series-each-day = Cada día
+org-series-listed-times = A horas concretas
+org-series-every = Cada { $minutes } minutos
+org-series-first-time = Primera hora
+org-series-last-time = Última hora
+org-fault-time-order = La última hora no puede ser anterior a la primera.
+org-series-window = Franja de acceso
+org-series-window-hint = Fuera de esta franja, el control de acceso rechaza la entrada. Un campo vacío mantiene las reglas de acceso del recinto, que por defecto admiten con cualquier antelación y hasta después del final.
+org-series-opens = Acceso desde (minutos antes del comienzo)
+org-series-closes = Acceso hasta (minutos después del comienzo)
+org-series-opens-at = { $count ->
+    [one] El acceso abre un minuto antes de cada comienzo.
+   *[other] El acceso abre { $count } minutos antes de cada comienzo.
+}
+org-series-closes-at = { $count ->
+    [one] El acceso cierra un minuto después de cada comienzo.
+   *[other] El acceso cierra { $count } minutos después de cada comienzo.
+}
+org-series-existing-window = { $count ->
+    [one] Una función ya existe. Solo cambia su franja de acceso.
+   *[other] { $count } funciones ya existen. Solo cambia su franja de acceso.
+}
 org-series-except = Pero no el
 org-sale = Venta
 org-doors-before = Puertas, minutos antes
@@ -569,10 +591,7 @@ org-fault-no-time = { $word } no es una hora. Escriba horas como 19:30.
 org-fault-no-times = Escriba al menos una hora, por ejemplo 19:30.
 org-fault-no-weekday = Elija al menos un día de la semana.
 org-fault-no-days = Ninguno de esos días está entre el primero y el último.
-org-fault-many = { $count ->
-    [one] { $count } función
-   *[other] { $count } funciones
-} son demasiadas a la vez: como máximo { $most }.
+org-fault-many = Puede crear como máximo { $most } funciones a la vez, y estas son { $count }.
 org-fault-backwards = El último día no puede ser anterior al primero.
 org-fault-long = Como máximo cinco años después del primer día.
 org-fault-past = Está en el pasado.

@@ -1,5 +1,6 @@
 //! Constraints on request bodies, by schema and field.
 
+use marquee_formats::forms::series::{INTERVAL_MINUTES, WEEKDAYS};
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
 use marquee_ledger::basket::MAX_HOLDS;
 use marquee_ledger::campaigns::{CAMPAIGN_CHARS_MAX, CAMPAIGN_PARAMETERS};
@@ -9,6 +10,7 @@ use marquee_ledger::ids::{
 };
 use marquee_ledger::{packages, waiting_room};
 use marquee_services::catalog::REASON_CHARS_MAX;
+use marquee_services::office::admission_window::WINDOW_MINUTES_MAX;
 use marquee_state::accounts::passwords::{CHARS_MAX as PASSWORD_CHARS_MAX, CHARS_MIN as PASSWORD_CHARS_MIN};
 use marquee_state::accounts::personal_data::{NAME_CHARS_MAX, ZIP_CHARS_MAX};
 use marquee_state::catalog::command::EVENT_BATCH_MAX;
@@ -187,6 +189,15 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
                 "accessibility": aids(), "formats": {"items": one_of(Format::ALL.iter().map(|format| format.word()))},
             }),
         ),
+        (
+            "RepetitionForm",
+            json!({
+                "from": {"format": "date"}, "until": {"format": "date"}, "except": {"items": {"format": "date"}},
+                "weekdays": {"items": one_of(WEEKDAYS.iter().map(|(word, _day)| *word))},
+                "opens_minutes_before": at_most(WINDOW_MINUTES_MAX), "closes_minutes_after": at_most(WINDOW_MINUTES_MAX),
+            }),
+        ),
+        ("RepetitionInterval", json!({"every_minutes": number_range(INTERVAL_MINUTES)})),
         ("PriceForm", json!({"amount": number_range(0..=PRICE_MAX)})),
         (
             "RefundPolicyForm",

@@ -156,6 +156,7 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("choose at least one day of the week", "org-fault-no-weekday", &[]),
     ("none of these weekdays falls between the first and the last day", "org-fault-no-days", &[]),
     ("* performances exceed the limit of *", "org-fault-many", &["count", "most"]),
+    ("must not be before the first time", "org-fault-time-order", &[]),
     ("must not be before the first day", "org-fault-backwards", &[]),
     ("must be within five years of the first day", "org-fault-long", &[]),
     ("must be a color such as #1a2b3c", "settings-color-hint", &[]),

@@ -11,5 +11,6 @@ pub(super) mod performance_form;
 pub(super) mod performance_series;
 pub(super) mod rescheduling;
 mod reservations;
+mod series_preview;
 pub(super) mod waiting_room;
 pub(super) mod waitlist;

@@ -1,4 +1,4 @@
-//! `/organizer/events/{id}/series`: creates many performances at once, after a preview of all of them.
+//! `/organizer/events/{id}/series`: the **Repeat** form, which creates many performances at once after a preview.
 
 use std::collections::BTreeMap;
 
@@ -6,27 +6,31 @@ use askama::Template;
 use axum::response::Response;
 use marquee_formats::datetime;
 use marquee_formats::forms::SeriesForm;
-use marquee_formats::forms::series::WEEKDAYS;
+use marquee_formats::forms::series::{WEEKDAYS, interval_times};
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::{EventId, HallId};
+use marquee_services::catalog::repetition::Repetition;
 use marquee_services::catalog::scheduling::{NewPerformance, SlotStatus};
 use marquee_services::catalog::terms::{
     ResolvedTerms, Resolver, lost_charge_warnings, move_first_terms_to_event,
 };
+use marquee_services::office::admission_window::AdmissionWindow;
 use marquee_state::catalog::command::PerformanceOffer;
 use marquee_state::catalog::entity::{Event, Schedule};
 use marquee_state::catalog::validation::FieldFaults;
+use marquee_state::organizations::{Permission, Resource};
 
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use super::performance_form::{time_field, time_zone_hint};
+use super::series_preview::SeriesPreview;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
 };
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::localizer::Localizer;
-use crate::organizer::prices::terms_editor::performance_groups::{describe_buyer_prices, describe_list};
+use crate::organizer::prices::terms_editor::performance_groups::describe_list;
 use crate::organizer::prices::terms_editor::performance_input::{
     self, EnteredTerms, INHERITED_CODES, INHERITED_TYPES,
 };
@@ -36,6 +40,8 @@ use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 /// The number of overlapping performances that the error names.
 const LISTED_OVERLAPS_MAX: usize = 5;
+/// The intervals that the form offers, in minutes.
+const INTERVALS: [&str; 8] = ["10", "15", "20", "30", "45", "60", "90", "120"];
 const MINUTE_MS: u64 = 60_000;
 /// Maximum offset of the door opening and the end of sales from the start, in minutes.
 const START_OFFSET_MINUTES_MAX: u64 = 24 * 60;
@@ -55,20 +61,6 @@ struct SeriesPage {
     interrupted: usize,
 }
 
-/// The performances that would be created.
-struct SeriesPreview {
-    count: String,
-    hall: String,
-    /// The value of the button, or `None` if all performances exist.
-    create: Option<String>,
-    /// The buyer's prices under each price list that applies.
-    prices: Vec<String>,
-    months: Vec<MonthPreview>,
-    /// The number of performances that are skipped because they exist.
-    existing: usize,
-    shares_hall: bool,
-}
-
 /// The performances that do not fit into the hall.
 struct Overlaps {
     count: usize,
@@ -79,17 +71,11 @@ struct Overlaps {
     edit_href: String,
 }
 
-struct MonthPreview {
-    name: String,
-    count: String,
-    dates: Vec<String>,
-}
-
 /// A validated series.
 #[derive(Default)]
-struct Series {
+pub(super) struct Series {
     /// The terms under each price list that applies.
-    variants: Vec<(ResolvedTerms, PerformanceOffer)>,
+    pub(super) variants: Vec<(ResolvedTerms, PerformanceOffer)>,
     /// Each performance's schedule, and the index of its variant.
     performances: Vec<(Schedule, usize)>,
 }
@@ -127,6 +113,7 @@ pub(in crate::organizer) async fn preview_or_create_series(
     let (mut state, country) = (FormState::from_submission(&posted), &hall.venue.facts.country);
     organizer.localizer.normalize_time_fields(country, &mut state.fields);
     let schedules = parse_schedules(&organizer, &hall, &mut state);
+    let window = parse_window(&mut state);
     let terms = EnteredTerms::read(
         &organizer,
         hall.new_request(&organizer, id)?,
@@ -142,30 +129,32 @@ pub(in crate::organizer) async fn preview_or_create_series(
         return organizer.show_rejected_form(&state, &page(&state));
     };
     let performances = series.to_performances(id, hall.hall.id);
-    let slots = organizer.writer.check_slots(&performances);
+    let repetition = Repetition::new(&organizer.app.replica.catalog_cache().read(), performances, window);
+    let slots = organizer.writer.check_slots(repetition.performances());
     if slots.contains(&SlotStatus::HallInUse) {
-        let overlaps = Some(build_overlaps(&organizer, &event, &hall, &series, &slots));
+        let overlaps = Some(build_overlaps(&organizer, &event, &hall, &repetition, &slots));
         return organizer.show_rejected_form(&state, &SeriesPage { overlaps, ..page(&state) });
     }
     let Some(count) = confirmed_count(&state.fields) else {
-        if state
-            .record_result(organizer.writer.check_performances(&performances), field_for_pointer)?
-            .is_none()
-        {
+        let checked = organizer.writer.check_performances(repetition.performances());
+        if state.record_result(checked, field_for_pointer)?.is_none() {
             return organizer.show_rejected_form(&state, &page(&state));
         }
-        let preview = Some(build_preview(&organizer, &hall, &state.fields, &series, &slots));
-        return organizer.render(&SeriesPage { preview, ..page(&state) });
+        let preview =
+            SeriesPreview::new(&organizer.localizer, &hall, &state.fields, &series, &repetition, &slots);
+        return organizer.render(&SeriesPage { preview: Some(preview), ..page(&state) });
     };
     let mut created = Vec::new();
-    let result =
-        organizer.writer.create_performances(posted.idempotency_key(), &performances, &mut created).await;
+    let result = repetition
+        .create(&organizer.context(), &organizer.writer, posted.idempotency_key(), &mut created)
+        .await;
     if state.record_result(result, field_for_pointer)?.is_none() {
         let interrupted = created.len();
         return organizer.show_rejected_form(&state, &SeriesPage { interrupted, ..page(&state) });
     }
     move_first_terms_to_event(&organizer.context(), id, Some(hall.hall.id)).await;
-    Ok(redirect_to(&format!("/organizer/events/{id}?made={count}")))
+    let made = if count > 0 { format!("?made={count}") } else { String::new() };
+    Ok(redirect_to(&format!("/organizer/events/{id}{made}")))
 }
 
 impl Series {
@@ -183,7 +172,7 @@ impl Series {
     }
 
     /// Returns the performances whose entry in `slots` is `status`.
-    fn with_status(&self, slots: &[SlotStatus], status: SlotStatus) -> Vec<(Schedule, usize)> {
+    pub(super) fn with_status(&self, slots: &[SlotStatus], status: SlotStatus) -> Vec<(Schedule, usize)> {
         let matching = self.performances.iter().zip(slots).filter(|(_performance, slot)| **slot == status);
         matching.map(|(performance, _slot)| *performance).collect()
     }
@@ -200,7 +189,7 @@ fn field_for_pointer(pointer: &str) -> String {
 }
 
 /// Hashes the fields that define the series, regardless of their order and of empty inputs.
-fn hash_series_fields(fields: &FormValues) -> String {
+pub(super) fn hash_series_fields(fields: &FormValues) -> String {
     let ignored =
         ["csrf", "request", "create", "preview", "confirmed_warnings", INHERITED_TYPES, INHERITED_CODES];
     let mut pairs: Vec<_> = fields.iter().map(|(name, value)| (name, value.trim())).collect();
@@ -237,7 +226,14 @@ fn parse_schedules(
     };
     let (doors_ms, ends_ms) = (offset_ms("doors_before"), offset_ms("sale_ends_before"));
     let mut faults = FieldFaults::default();
-    let starts = form.start_times(&hall.zone, now_ms, &mut faults).unwrap_or_default();
+    let starts = match fields.parse_number::<u32>("every_minutes", errors) {
+        Some(minutes) => {
+            interval_times(&fields.get("first_time"), &fields.get("last_time"), minutes, &mut faults)
+                .and_then(|times| form.start_times_every(&times, &hall.zone, now_ms, &mut faults))
+        }
+        None => form.start_times(&hall.zone, now_ms, &mut faults),
+    };
+    let starts = starts.unwrap_or_default();
     let from = fields.get_non_empty("on_sale_from");
     let from = from.map(|text| datetime::parse_instant_ms(&text, &hall.zone)).transpose();
     let from_ms = faults.ok_or_record("/on_sale_from", from).flatten().unwrap_or(now_ms);
@@ -257,6 +253,16 @@ fn parse_schedules(
     }
     errors.add_faults(faults, first_pointer_segment);
     schedules
+}
+
+fn parse_window(state: &mut FormState) -> AdmissionWindow {
+    let FormState { fields, faulty: errors, .. } = state;
+    let opens = fields.parse_number("opens_minutes_before", errors);
+    let closes = fields.parse_number("closes_minutes_after", errors);
+    let mut faults = FieldFaults::default();
+    let window = AdmissionWindow::new(opens, closes, &mut faults);
+    errors.add_faults(faults, first_pointer_segment);
+    window
 }
 
 /// Gives each performance the terms for its start. Returns `None` after recording errors or unconfirmed warnings.
@@ -313,19 +319,22 @@ fn build_overlaps(
     organizer: &OrganizerContext,
     event: &Event,
     hall: &SelectedHall,
-    series: &Series,
+    repetition: &Repetition,
     slots: &[SlotStatus],
 ) -> Overlaps {
     let localizer = &organizer.localizer;
-    let overlapping = series.with_status(slots, SlotStatus::HallInUse);
+    let overlapping: Vec<&NewPerformance> = repetition
+        .performances()
+        .iter()
+        .zip(slots)
+        .filter_map(|(new, slot)| (*slot == SlotStatus::HallInUse).then_some(new))
+        .collect();
     let catalog = organizer.app.replica.catalog_cache().read();
-    let listed = overlapping.iter().take(LISTED_OVERLAPS_MAX).map(|(schedule, _variant)| {
-        let start_ms = schedule.starts_at_ms;
-        let date = localizer.format_time(start_ms, &hall.zone).text;
-        let other =
-            catalog.find_hall_conflict(&hall.hall, None, start_ms, start_ms + event.facts.length_ms());
+    let listed = overlapping.iter().take(LISTED_OVERLAPS_MAX).map(|new| {
+        let date = localizer.format_time(new.starts_at_ms(), &hall.zone).text;
         // In a shared hall, the other performance can be another seller's unpublished one.
-        let other_event = other.and_then(|other| catalog.event(catalog.performance(other.id)?.event));
+        let other_event =
+            new.find_obstacle(&catalog).and_then(|other| catalog.event(catalog.performance(other)?.event));
         match other_event {
             Some(other_event) => format!("{date} · {}", other_event.facts.title),
             None => date,
@@ -336,49 +345,6 @@ fn build_overlaps(
         dates: listed.collect(),
         advice: localizer.count("org-series-overlap-advice", event.facts.length_ms() / MINUTE_MS),
         edit_href: format!("/organizer/events/{}/edit", event.id),
-    }
-}
-
-fn build_preview(
-    organizer: &OrganizerContext,
-    hall: &SelectedHall,
-    fields: &FormValues,
-    series: &Series,
-    slots: &[SlotStatus],
-) -> SeriesPreview {
-    let localizer = &organizer.localizer;
-    let new = series.with_status(slots, SlotStatus::Free);
-    let mut months = Vec::<MonthPreview>::new();
-    for (schedule, variant) in &new {
-        let at_ms = schedule.starts_at_ms;
-        let (mut date, name) =
-            (localizer.format_time(at_ms, &hall.zone).text, localizer.format_month(at_ms, &hall.zone));
-        if let Some((_id, list)) = &series.variants[*variant].0.price_list {
-            date = format!("{date} · {list}");
-        }
-        match months.last_mut().filter(|month| month.name == name) {
-            Some(month) => month.dates.push(date),
-            None => months.push(MonthPreview { name, count: String::new(), dates: vec![date] }),
-        }
-    }
-    for month in &mut months {
-        month.count = localizer.count("org-dates-all", month.dates.len() as u64);
-    }
-    let prices = series.variants.iter().map(|(resolved, _offer)| {
-        format!("{} · {}", describe_buyer_prices(localizer, resolved), describe_list(localizer, resolved))
-    });
-    SeriesPreview {
-        count: if new.is_empty() {
-            localizer.t("org-series-nothing")
-        } else {
-            localizer.count("org-series-count", new.len() as u64)
-        },
-        hall: format!("{} · {}", hall.hall.name, hall.venue.facts.name),
-        create: (!new.is_empty()).then(|| format!("{}-{}", hash_series_fields(fields), new.len())),
-        prices: prices.collect(),
-        months,
-        existing: slots.len() - new.len(),
-        shares_hall: fields.contains("shares_hall"),
     }
 }
 
@@ -402,8 +368,8 @@ fn build_page(
                 hint: localizer.t("form-weekdays-hint"),
                 ..Field::with_kind("checks", "weekdays", localizer.t("org-weekdays"))
             },
-            Field::with_kind("time", "times", localizer.t("org-series-times")).repeated().required(),
         ];
+        fields.extend(time_fields(localizer));
         fields.extend(terms.formats_field(localizer, event.facts.kind));
         let mut prices = terms.price_group(organizer, &state.fields, false);
         if let Some(list) = prices.fields.iter_mut().find(|field| field.name == "price_list") {
@@ -417,6 +383,13 @@ fn build_page(
             FieldGroup { is_folded: true, ..FieldGroup::new(localizer.t("org-series-except"), vec![except]) },
             sale_group(localizer),
         ];
+        if terms
+            .request
+            .venue
+            .is_some_and(|venue| organizer.is_allowed(Permission::ManageBoxOffice, Resource::Venue(venue)))
+        {
+            groups.insert(1, admission_group(localizer));
+        }
         groups.extend(terms.collapsed_groups(localizer));
         let form = terms.form_view(localizer, format!("{here}/series"), groups, state);
         form.with_submit_label(localizer.t("org-series-preview")).with_cancel_link(here.clone())
@@ -432,6 +405,34 @@ fn build_page(
         overlaps: None,
         interrupted: 0,
     }
+}
+
+fn time_fields(localizer: &Localizer) -> [Field; 4] {
+    let mut options = vec![FieldOption::new("", localizer.t("org-series-listed-times"))];
+    options
+        .extend(INTERVALS.map(|minutes| {
+            FieldOption::new(minutes, localizer.with("org-series-every", "minutes", minutes))
+        }));
+    let bound = |name, label| {
+        Field::with_kind("time", name, localizer.t(label)).required().shown_when("every_minutes", &INTERVALS)
+    };
+    [
+        Field::select("every_minutes", localizer.t("org-series-each-day"), options).required().full_width(),
+        Field::with_kind("time", "times", localizer.t("org-series-times"))
+            .repeated()
+            .required()
+            .shown_when("every_minutes", &[""]),
+        bound("first_time", "org-series-first-time"),
+        bound("last_time", "org-series-last-time"),
+    ]
+}
+
+fn admission_group(localizer: &Localizer) -> FieldGroup {
+    let fields = vec![
+        Field::number("opens_minutes_before", localizer.t("org-series-opens")),
+        Field::number("closes_minutes_after", localizer.t("org-series-closes")),
+    ];
+    FieldGroup::new(localizer.t("org-series-window"), fields).with_hint(localizer.t("org-series-window-hint"))
 }
 
 fn sale_group(localizer: &Localizer) -> FieldGroup {
