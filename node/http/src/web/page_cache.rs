@@ -13,11 +13,14 @@ use std::time::Duration;
 use axum::body::{Body, HttpBody};
 use axum::extract::Request;
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::Response;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use marquee_cluster::geo::{IpPrefix, LocationSource};
 use marquee_cluster::load::WorkClass;
 use marquee_ledger::{PackageId, PerformanceId};
+use marquee_state::catalog::program_day;
 use marquee_state::levels;
 use marquee_texts::{Language, Texts};
 use moka::future::Cache;
@@ -42,6 +45,7 @@ use crate::{App, routes};
 const PAGE_TTL: Duration = Duration::from_secs(1);
 /// Replaces [`PAGE_TTL`] while the node sheds [`WorkClass::Browsing`].
 const OVERLOAD_PAGE_TTL: Duration = Duration::from_secs(30);
+const DAY_MS: u64 = 24 * 3_600_000;
 /// Pages with a longer path and query are not cached.
 const URL_BYTES_MAX: usize = 2_048;
 /// Allowance for the memory that an entry uses besides its URL and body.
@@ -161,6 +165,25 @@ pub(crate) fn can_render_seat_map(app: &App, id: PerformanceId) -> bool {
     app.selling.performance_details(id).is_some_and(|known| app.selling.seat_map(&known.performance).is_ok())
 }
 
+/// Returns whether a URL has any query other than the day picker's link to a day on which its event has performances.
+fn has_arbitrary_query(app: &App, uri: &Uri) -> bool {
+    let Some(query) = uri.query() else { return false };
+    let catalog = app.replica.catalog_cache().read();
+    let find_performance = || {
+        let day =
+            query.strip_prefix("day=")?.parse::<Date>().ok().filter(|day| query == format!("day={day}"))?;
+        let event = match uri.path().split('/').collect::<Vec<_>>()[..] {
+            ["", "events", id] => id.parse().ok()?,
+            ["", "s", seller, slug] => catalog.event_by_slug(catalog.seller_by_slug(seller)?, slug)?.id,
+            _ => return None,
+        };
+        // The venue's day begins within a day of UTC's.
+        let start_ms = program_day::start_ms(&TimeZone::UTC, day)?;
+        catalog.event_schedule(event, start_ms.saturating_sub(DAY_MS)..start_ms + 2 * DAY_MS).next()
+    };
+    find_performance().is_none()
+}
+
 async fn respond(front: &GroupServer, key: PageKey, request: &Parts) -> Option<Response> {
     let (app, language) = (&front.app, key.language);
     let is_shared = key.region.is_none() && !cookies::has_own_except(&request.headers, &[]);
@@ -169,7 +192,9 @@ async fn respond(front: &GroupServer, key: PageKey, request: &Parts) -> Option<R
     let page = match app.pages.0.get(&key).await {
         Some(page) if !page.is_expired(ttl) => page,
         // Clients can invent any number of queries and locations, so leave these requests to load shedding.
-        Some(_) | None if is_overloaded && (request.uri.query().is_some() || key.location.is_some()) => {
+        Some(_) | None
+            if is_overloaded && (has_arbitrary_query(app, &request.uri) || key.location.is_some()) =>
+        {
             return None;
         }
         Some(_) | None => {

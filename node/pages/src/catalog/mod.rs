@@ -1,6 +1,7 @@
 //! Public pages and feeds for events, venues and performers.
 
 pub(crate) mod billboard;
+pub(crate) mod day_picker;
 pub(crate) mod embed;
 pub(crate) mod event;
 pub(crate) mod event_card;

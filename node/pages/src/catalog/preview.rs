@@ -26,6 +26,8 @@ pub(crate) struct DraftPreview {
 pub(crate) struct PreviewKeyQuery {
     #[serde(default)]
     key: String,
+    #[serde(default)]
+    day: String,
 }
 
 /// Shows a draft, or redirects to the event once it is published.
@@ -33,7 +35,7 @@ pub(crate) async fn show_draft_preview(
     mut page_context: PageContext,
     front: CanonicalUrl,
     Id(id): Id<EventId>,
-    Query(PreviewKeyQuery { key }): Query<PreviewKeyQuery>,
+    Query(PreviewKeyQuery { key, day }): Query<PreviewKeyQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
     let banner = {
@@ -50,7 +52,7 @@ pub(crate) async fn show_draft_preview(
         &page_context.root_shop(),
         &front,
         id,
-        ShowtimeFilter { after: page.decode_cursor()?, ..ShowtimeFilter::default() },
+        ShowtimeFilter { after: page.decode_cursor()?, day: day.parse().ok(), ..ShowtimeFilter::default() },
         ReviewFormView::default(),
     )
     .await?;

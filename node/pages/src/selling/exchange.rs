@@ -2,33 +2,29 @@
 //!
 //! The result is a hold, which the buyer reviews at the checkout. Staff use the same steps from the order page.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use askama::Template;
 use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
-use marquee_http::api::display_text::{distinct_hall_name, format_line_item};
-use marquee_http::api::start_text::format_start;
+use jiff::civil::Date;
+use marquee_http::api::display_text::format_line_item;
 use marquee_http::extract::Id;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
 use marquee_ledger::rules::{Action, Party, PaymentState};
-use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{AccountId, EventId, HoldId, Order, OrderId, PerformanceId, levels};
-use marquee_services::office::office_level;
+use marquee_ledger::{AccountId, HoldId, Order, OrderId, PerformanceId};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::use_cases::{self, ActingAs, ExchangeInput};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatFlags;
-use marquee_state::organizations::{Capability, Resource};
 
 use super::exchange_review::open_checkout;
 use super::seat_selection::{parse_selection, show_exchange_seats};
 use super::ticket_form::parse_tickets;
 use super::waiting_room::redirect_to_queue;
-use crate::catalog::sale_state::sold_out_label;
+use crate::catalog::day_picker::DayPicker;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout, PostedForm, random_token, redirect_to};
 
@@ -51,7 +47,9 @@ pub(crate) struct ExchangeFlow<'v> {
 pub(crate) struct ExchangeChoices {
     /// Ticket indices, ascending.
     tickets: Vec<usize>,
-    performance: Option<PerformanceId>,
+    pub(super) performance: Option<PerformanceId>,
+    /// The day that the day picker shows.
+    pub(super) day: Option<Date>,
     waives_difference: bool,
     uses_map: bool,
 }
@@ -74,6 +72,8 @@ struct ExchangePage {
     back: String,
     problem: Option<ProblemView>,
     tickets: Vec<ChoiceView>,
+    picker: Option<DayPicker>,
+    /// The performances of the picker's day, or all of them if there is no picker.
     dates: Vec<ChoiceView>,
     /// The title and URL of each other event that the visitor can exchange for.
     other_events: Vec<(String, String)>,
@@ -85,11 +85,11 @@ struct ExchangePage {
 }
 
 /// A checkbox or radio button.
-struct ChoiceView {
-    value: String,
-    label: String,
-    note: String,
-    is_chosen: bool,
+pub(super) struct ChoiceView {
+    pub(super) value: String,
+    pub(super) label: String,
+    pub(super) note: String,
+    pub(super) is_chosen: bool,
 }
 
 /// Shows the buyer's exchange form, or the seat page.
@@ -151,6 +151,7 @@ impl ExchangeChoices {
             match name.as_str() {
                 "ticket" => choices.tickets.extend(value.parse::<usize>().ok()),
                 "performance" => choices.performance = value.parse().ok(),
+                "day" => choices.day = value.parse().ok(),
                 "waive" => choices.waives_difference = true,
                 "map" => choices.uses_map = true,
                 _other => {}
@@ -159,6 +160,14 @@ impl ExchangeChoices {
         choices.tickets.sort_unstable();
         choices.tickets.dedup();
         choices
+    }
+
+    /// Returns the query parameters that carry the choices, with `target` as the performance.
+    pub(super) fn to_query(&self, target: PerformanceId) -> Vec<(&'static str, String)> {
+        let mut query = vec![("performance", target.to_string())];
+        query.extend(self.tickets.iter().map(|index| ("ticket", index.to_string())));
+        query.extend(self.waives_difference.then(|| ("waive", "yes".to_owned())));
+        query
     }
 }
 
@@ -219,42 +228,15 @@ impl<'v> ExchangeFlow<'v> {
         if self.by.is_some() { Party::Seller } else { Party::Buyer }
     }
 
-    fn url(&self, choices: &ExchangeChoices, target: PerformanceId) -> String {
-        let tickets: Vec<String> = choices.tickets.iter().map(|index| format!("&ticket={index}")).collect();
-        let waiver = if choices.waives_difference { "&waive=yes" } else { "" };
-        format!("{}/exchange?performance={target}{}{waiver}", self.back, tickets.concat())
+    pub(super) fn url(&self, choices: &ExchangeChoices, target: PerformanceId) -> String {
+        let query =
+            form_urlencoded::Serializer::new(String::new()).extend_pairs(choices.to_query(target)).finish();
+        format!("{}/exchange?{query}", self.back)
     }
 
     fn current_performance(&self) -> Result<PerformanceDetails, Problem> {
         let selling = &self.page_context.app.selling;
         selling.performance_details(self.order.performance).ok_or_else(|| Problem::not_found("order"))
-    }
-
-    /// Returns whether to offer a performance. The use case and the ledger enforce these conditions.
-    fn is_target(&self, other: &Performance) -> bool {
-        let (selling, now_ms) = (&self.page_context.app.selling, self.page_context.app.now_ms());
-        let is_open = match self.by {
-            Some(_staff) => now_ms < other.schedule.ticket_expiry_ms(),
-            None => (other.schedule.on_sale_from_ms..other.schedule.sold_until_ms()).contains(&now_ms),
-        };
-        let is_visible = other.event == self.order.event
-            || self
-                .page_context
-                .app
-                .replica
-                .catalog_cache()
-                .read()
-                .allows(Capability::BePublic, Resource::Event(other.event));
-        let level = office_level(&self.page_context.app.replica, self.order.performance.office());
-        let may_swap = self.by.is_some() && level >= levels::SUBSCRIBER_MOVES;
-        is_open
-            && is_visible
-            && (other.event == self.order.event || !self.order.is_package() || may_swap)
-            && !other.schedule.is_planned()
-            && other.status == PerformanceStatus::Scheduled
-            && other.id.partition() == self.order.id.partition()
-            && other.sale.currency == self.order.currency
-            && selling.have_same_seller(self.order.performance, other.id)
     }
 
     fn chosen_target(&self, choices: &ExchangeChoices) -> Option<Arc<Performance>> {
@@ -263,43 +245,6 @@ impl<'v> ExchangeFlow<'v> {
             .selling
             .performance(choices.performance?)
             .filter(|target| self.is_target(target))
-    }
-
-    /// Returns an event's performances that the visitor can exchange for, earliest first.
-    fn targets(&self, event: EventId) -> Vec<Arc<Performance>> {
-        let app = &self.page_context.app;
-        let mut targets: Vec<Arc<Performance>> = Vec::new();
-        {
-            let catalog = app.replica.catalog_cache().read();
-            for venue in
-                catalog.event_venues(event).filter(|venue| venue.partition() == self.order.id.partition())
-            {
-                targets.extend(catalog.unfinished_in_run(event, venue, app.now_ms()).cloned());
-            }
-        }
-        targets.retain(|other| self.is_target(other));
-        targets
-    }
-
-    /// Links to the next performance of each event at the venue, except for the event of `shown`.
-    fn other_events(&self, choices: &ExchangeChoices, shown: &Performance) -> Vec<(String, String)> {
-        let app = &self.page_context.app;
-        let upcoming: Vec<Arc<Performance>> = app
-            .replica
-            .catalog_cache()
-            .read()
-            .upcoming_at_venue(shown.venue, app.now_ms())
-            .cloned()
-            .collect();
-        let mut listed = BTreeSet::from([shown.event]);
-        upcoming
-            .iter()
-            .filter(|other| {
-                !listed.contains(&other.event) && self.is_target(other) && listed.insert(other.event)
-            })
-            .filter_map(|other| app.selling.performance_details(other.id))
-            .map(|details| (details.event.facts.title.clone(), self.url(choices, details.performance.id)))
-            .collect()
     }
 
     /// Checks the choices and returns the new performance. The ledger checks the rules again.
@@ -319,8 +264,8 @@ impl<'v> ExchangeFlow<'v> {
         choices: &ExchangeChoices,
         problem: Option<&Problem>,
     ) -> Result<ExchangePage, Problem> {
-        let (selling, texts, now_ms) =
-            (&self.page_context.app.selling, self.page_context.texts(), self.page_context.app.now_ms());
+        let selling = &self.page_context.app.selling;
+        let texts = self.page_context.texts();
         let allowed = exchangeable_tickets(self.page_context, self.order, self.party())?;
         let current = self.current_performance()?;
         let hall = selling.seat_map(&current.performance)?;
@@ -335,32 +280,15 @@ impl<'v> ExchangeFlow<'v> {
             }
         });
         let shown = self.chosen_target(choices).unwrap_or_else(|| Arc::clone(&current.performance));
-        let targets = self.targets(shown.event);
-        let dates = targets.iter().map(|target| {
-            let details = selling.performance_details(target.id);
-            let mut notes = vec![details.as_ref().map(distinct_hall_name).unwrap_or_default()];
-            if let Some(details) = details.filter(|details| details.event.id != current.event.id) {
-                notes.insert(0, details.event.facts.title.clone());
-            }
-            if target.id == self.order.performance {
-                notes.push(texts.t("exchange-current-date").into_owned());
-            }
-            notes.extend(sold_out_label(texts, &selling.public_availability(target.id)));
-            notes.retain(|note| !note.is_empty());
-            ChoiceView {
-                value: target.id.to_string(),
-                label: format_start(texts, target.schedule.starts_at_ms, &current.zone, now_ms).text,
-                note: notes.join(" · "),
-                is_chosen: target.id == choices.performance.unwrap_or(self.order.performance),
-            }
-        });
+        let (picker, dates) = self.dates(choices, &current, &shown);
         Ok(ExchangePage {
             frame: self.frame.clone(),
             title: current.event.facts.title.clone(),
             back: self.back.clone(),
             problem: problem.map(ProblemView::new),
             tickets: tickets.collect(),
-            dates: dates.collect(),
+            picker,
+            dates,
             other_events: self.other_events(choices, &shown),
             has_seats: !selling.seat_map(&shown)?.map.seats.is_empty(),
             is_staff: self.by.is_some(),

@@ -25,6 +25,7 @@ pub(crate) mod downloads;
 pub(crate) mod erasure;
 pub(crate) mod exchange;
 pub(crate) mod exchange_review;
+mod exchange_targets;
 pub(crate) mod gift_card_balance;
 pub(crate) mod gift_card_shop;
 pub mod legal;

@@ -28,6 +28,7 @@ exchange-title = Tickets umtauschen
 exchange-unavailable = Diese Tickets können zurzeit nicht umgetauscht werden.
 exchange-which-tickets = Umzutauschende Tickets
 exchange-which-date = Termin der neuen Tickets
+exchange-which-time = Neue Uhrzeit am { $day }
 exchange-other-events = Andere Veranstaltung wählen
 exchange-current-date = Bisheriger Termin
 exchange-waive = Differenz erlassen, wenn die neuen Tickets mehr kosten

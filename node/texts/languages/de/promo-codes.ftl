@@ -9,6 +9,7 @@ promo-no-match = Kein Code passt zu Ihrer Suche.
 promo-more = Weitere Codes
 promo-link = Link, der den Code einlöst
 promo-link-target = Ziel der Links
+promo-link-later = Nur die nächsten Termine sind aufgeführt. Verlinken Sie für einen späteren die Seite der Veranstaltung.
 promo-link-event = Die Veranstaltungsseite
 promo-active = Aktiv
 promo-inactive = Inaktiv

@@ -28,6 +28,7 @@ exchange-title = Exchange tickets
 exchange-unavailable = These tickets cannot be exchanged at the moment.
 exchange-which-tickets = Tickets to exchange
 exchange-which-date = Date of the new tickets
+exchange-which-time = New time on { $day }
 exchange-other-events = Choose another event
 exchange-current-date = Current date
 exchange-waive = Waive the difference if the new tickets cost more

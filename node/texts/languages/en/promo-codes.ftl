@@ -9,6 +9,7 @@ promo-no-match = No code matches your search.
 promo-more = More codes
 promo-link = Link that applies the code
 promo-link-target = Links lead to
+promo-link-later = Only the next performances are listed. For a later one, link to the event page.
 promo-link-event = The event page
 promo-active = Active
 promo-inactive = Inactive

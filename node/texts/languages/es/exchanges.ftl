@@ -28,6 +28,7 @@ exchange-title = Cambiar entradas
 exchange-unavailable = Estas entradas no se pueden cambiar en este momento.
 exchange-which-tickets = Entradas que se cambian
 exchange-which-date = Fecha de las entradas nuevas
+exchange-which-time = Nueva hora el { $day }
 exchange-other-events = Elegir otro evento
 exchange-current-date = Fecha actual
 exchange-waive = No cobrar la diferencia si las entradas nuevas cuestan más

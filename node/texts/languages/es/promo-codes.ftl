@@ -9,6 +9,7 @@ promo-no-match = Ningún código coincide con su búsqueda.
 promo-more = Más códigos
 promo-link = Enlace que aplica el código
 promo-link-target = Destino de los enlaces
+promo-link-later = Solo se muestran las próximas funciones. Para una posterior, enlace a la página del evento.
 promo-link-event = La página del evento
 promo-active = Activo
 promo-inactive = Inactivo

@@ -1,11 +1,12 @@
 //! `/events/{id}` and `/s/{slug}/{event}`: an event with its images, showtimes, performers, venues and reviews.
 
 pub(crate) mod details;
-pub(super) mod showtimes;
+pub(crate) mod showtimes;
 
 use askama::Template;
 use axum::extract::Path;
 use axum::response::Response;
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::reviews::{LatestReviewsQuery, PublicReview};
 use marquee_http::Problem;
@@ -34,8 +35,6 @@ use crate::selling::payment_options::payment_notice;
 use crate::web::formatting::type_label;
 use crate::web::visit::{NavItem, PageContext, PageLayout, ok_within_timeout};
 
-/// Maximum number of performances in the structured data for search engines.
-const JSON_LD_PERFORMANCES_MAX: usize = 60;
 /// Maximum number of venues shown with directions and packages.
 const VENUES_SHOWN_MAX: usize = 3;
 
@@ -89,6 +88,8 @@ pub(crate) struct ShowtimeFilter {
     pub(crate) venue: Option<VenueId>,
     /// The performance whose day is initially selected.
     pub(crate) date: Option<PerformanceId>,
+    /// The day that the day picker opens. Takes precedence over `date`.
+    pub(crate) day: Option<Date>,
 }
 
 #[derive(Deserialize)]
@@ -99,6 +100,9 @@ pub(crate) struct EventPageQuery {
     /// A performance id.
     #[serde(default)]
     date: String,
+    /// A day, such as `2027-03-20`.
+    #[serde(default)]
+    day: String,
     /// A promo code, which the links to the performances pass on.
     #[serde(default)]
     code: String,
@@ -146,12 +150,16 @@ pub(crate) async fn show_event(
     shop: Shop,
     front: CanonicalUrl,
     Id(id): Id<EventId>,
-    Query(EventPageQuery { at, date, code }): Query<EventPageQuery>,
+    Query(EventPageQuery { at, date, day, code }): Query<EventPageQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
     let own = reviews::load_own_review(&page_context, id).await;
-    let excerpt =
-        ShowtimeFilter { after: page.decode_cursor()?, venue: at.parse().ok(), date: date.parse().ok() };
+    let excerpt = ShowtimeFilter {
+        after: page.decode_cursor()?,
+        venue: at.parse().ok(),
+        date: date.parse().ok(),
+        day: day.parse().ok(),
+    };
     let mut shown =
         build_event_page(&page_context, &shop, &front, id, excerpt, ReviewFormView::from_review(own)).await?;
     shown.showtimes.pass_on_code(&code);
@@ -175,13 +183,13 @@ pub(crate) async fn build_event_page(
         ListMembership::load(page_context, id)
     );
     let copy = page_context.app.replica.catalog_cache();
-    let dates = PerformanceBatch::select(&copy.read(), id, excerpt, now_ms);
+    let mut dates = PerformanceBatch::select(&page_context.app, &copy.read(), texts, id, excerpt, now_ms);
     let mut venues = dates.venues.clone();
     venues.retain(|venue| dates.only.is_none_or(|only| only == *venue));
     venues.truncate(VENUES_SHOWN_MAX);
     let packages = PackageCard::list(page_context, shop, &venues, Some(id)).await;
     let ids: Vec<_> = dates.shown.iter().map(|shown| shown.id).collect();
-    let described = &dates.shown[..dates.shown.len().min(JSON_LD_PERFORMANCES_MAX)];
+    let described = std::mem::take(&mut dates.described);
     let mut frame = page_context.shop_layout(NavItem::Events, shop, "");
 
     let catalog = copy.read();
@@ -191,7 +199,13 @@ pub(crate) async fn build_event_page(
         .ok_or_else(|| Problem::not_found("event"))?;
     frame.address = page_context.event_url(event);
     let (poster, backdrop) = (ImageView::poster(event), ImageView::backdrop(event));
-    let showtimes = Showtimes::new(&page_context.app, &catalog, texts, id, &dates, now_ms);
+    let mut showtimes = Showtimes::new(&page_context.app, &catalog, texts, id, dates, now_ms);
+    if event.is_draft() {
+        showtimes.keep_on_other_days("key", page_context.preview_key().to_owned());
+    } else if let Some(picker) = &mut showtimes.picker {
+        // A rejected review shows this page under the URL of its form.
+        picker.path = shop.event_path(&catalog, event);
+    }
     let can_remind = page_context.app.settings().cluster.mail.is_enabled() && !event.is_draft();
     Ok(EventPage {
         frame,
@@ -226,7 +240,7 @@ pub(crate) async fn build_event_page(
         showtimes,
         preview_key: page_context.preview_key().to_owned(),
         address: format!("{}/events/{id}", front.0),
-        structured: json_ld::event_json_ld(&page_context.app, event, described, now_ms, &front.0),
+        structured: json_ld::event_json_ld(&page_context.app, event, &described, now_ms, &front.0),
         rating: rating_view(&catalog, texts, id),
         reviews,
         reviewing,

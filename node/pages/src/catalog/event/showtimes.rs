@@ -1,6 +1,6 @@
 //! An event's performances, grouped by day and then by venue. Each is a button that shows its availability.
 //!
-//! Program days are in each venue's time zone. A run at a few venues gets a tab per day; a tour or a handful of
+//! Program days are in each venue's time zone. A run at a few venues gets the day picker; a tour or a handful of
 //! performances is shown as a list.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +11,7 @@ use marquee_http::App;
 use marquee_http::api::price_text::price_notice_with_limits;
 use marquee_http::api::start_text::{format_program_day, late_show_label};
 use marquee_http::extract::encode_cursor;
-use marquee_ledger::{EventId, PerformanceId, VenueId};
+use marquee_ledger::{EventId, VenueId};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::program_day;
@@ -19,34 +19,37 @@ use marquee_state::sanitize::parse_promo_code;
 use marquee_texts::{FormattedTime, Texts};
 
 use super::ShowtimeFilter;
+use crate::catalog::day_picker::{DayPicker, PLAIN_LIST_MAX, Run};
 use crate::catalog::event_card::format_venue_and_city;
 use crate::catalog::sale_state::{SaleState, availability_note};
 use crate::web::formatting::url_encode;
 
-/// Maximum days per page. `event.css` has a rule for each tab.
+/// Maximum days per page of a list.
 const DAYS_MAX: usize = 14;
 /// Maximum performances per page.
 const PERFORMANCES_MAX: usize = 200;
-/// With more performances per venue than this, the page shows one tab per day instead of a list.
-const DAY_TABS_THRESHOLD: usize = 4;
+/// With at most this many performances per venue, the event is a tour and gets a list.
+const TOUR_STOP_MAX: usize = 4;
+/// Maximum number of performances in the structured data for search engines.
+const DESCRIBED_MAX: usize = 60;
 
 /// The performances shown on one page of an event's showtimes.
 pub(super) struct PerformanceBatch {
     pub(super) shown: Vec<Arc<Performance>>,
+    /// The performances for search engines, which begin with the shown ones and can go beyond their day.
+    pub(super) described: Vec<Arc<Performance>>,
     /// Venues with upcoming performances, ordered by their first one.
     pub(super) venues: Vec<VenueId>,
     pub(super) only: Option<VenueId>,
     has_more: bool,
-    wanted: Option<PerformanceId>,
+    picker: Option<DayPicker>,
 }
 
 pub(super) struct Showtimes {
     pub(super) days: Vec<DayShowtimes>,
     /// Tells a finished event from one without dates.
     pub(super) has_had_dates: bool,
-    pub(super) has_tabs: bool,
-    /// Index of the initially selected tab.
-    pub(super) open_day: usize,
+    pub(super) picker: Option<DayPicker>,
     /// Options of the venue filter. Empty if there is only one venue.
     pub(super) venues: Vec<VenueOption>,
     /// Query string of the next page.
@@ -101,7 +104,9 @@ pub(crate) struct ShowtimeButton {
 
 impl PerformanceBatch {
     pub(super) fn select(
+        app: &App,
         catalog: &CatalogIndex,
+        texts: Texts,
         event: EventId,
         excerpt: ShowtimeFilter,
         now_ms: u64,
@@ -113,31 +118,62 @@ impl PerformanceBatch {
             }
         }
         let venues: Vec<_> = by_first_start.into_values().collect();
-        let excerpt =
-            ShowtimeFilter { venue: excerpt.venue.filter(|venue| venues.contains(venue)), ..excerpt };
+        let only = excerpt.venue.filter(|venue| venues.contains(venue));
+        let upcoming = |from_ms| -> Box<dyn Iterator<Item = &Arc<Performance>> + '_> {
+            match only {
+                Some(venue) => Box::new(catalog.listed_showtimes_at(event, venue, from_ms)),
+                None => Box::new(catalog.listed_showtimes(event, from_ms)),
+            }
+        };
+        let is_ahead =
+            |shown: &&Arc<Performance>| Some((shown.schedule.starts_at_ms, shown.id)) > excerpt.after;
         let from_ms = excerpt.after.map_or(now_ms, |(start_ms, _id)| start_ms.max(now_ms));
-        let upcoming: Box<dyn Iterator<Item = &Arc<Performance>> + '_> = match excerpt.venue {
-            Some(venue) => Box::new(catalog.listed_showtimes_at(event, venue, from_ms)),
-            None => Box::new(catalog.listed_showtimes(event, from_ms)),
+        let run = Run {
+            catalog,
+            event,
+            venue: only.or(if let [venue] = venues[..] { Some(venue) } else { None }),
+            started: upcoming(now_ms).take_while(|shown| shown.schedule.starts_at_ms < now_ms).collect(),
+            is_offered: &|performance| !performance.schedule.is_planned(),
+            now_ms,
         };
-        let mut ahead =
-            upcoming.filter(|shown| Some((shown.schedule.starts_at_ms, shown.id)) > excerpt.after).peekable();
-        let mut days = BTreeSet::new();
-        let mut has_room = |shown: &&Arc<Performance>| {
-            days.insert(listed_day(catalog, shown, now_ms));
-            days.len() <= DAYS_MAX
+        let named =
+            excerpt.date.and_then(|id| catalog.performance_or_draft(id)).filter(|named| named.event == event);
+        let wanted = named
+            .or_else(|| upcoming(from_ms).find(is_ahead))
+            .map(|shown| listed_day(catalog, shown, now_ms));
+        let list_max = PLAIN_LIST_MAX.max(TOUR_STOP_MAX * only.map_or(venues.len(), |_venue| 1));
+        let picker = DayPicker::new(app, texts, &run, excerpt.day.or(wanted), list_max);
+        let (shown, has_more) = match &picker {
+            Some(picker) => first_page(catalog, picker.performances.iter().filter(is_ahead), now_ms),
+            None => first_page(catalog, upcoming(from_ms).filter(is_ahead), now_ms),
         };
-        let mut shown: Vec<_> =
-            std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(PERFORMANCES_MAX).cloned().collect();
-        // Move a partial day to the next page, unless it is the only day.
-        if let Some(cut) = ahead.peek().map(|next| listed_day(catalog, next, now_ms))
-            && let Some(begin @ 1..) =
-                shown.iter().position(|shown| listed_day(catalog, shown, now_ms) == cut)
-        {
-            shown.truncate(begin);
-        }
-        Self { shown, venues, wanted: excerpt.date, only: excerpt.venue, has_more: ahead.peek().is_some() }
+        let first_ms = shown.first().map_or(now_ms, |first| first.schedule.starts_at_ms.max(now_ms));
+        let described = upcoming(first_ms).take(DESCRIBED_MAX).cloned().collect();
+        Self { shown, described, venues, only, has_more, picker }
     }
+}
+
+/// Returns the performances that fit on one page, and whether more follow.
+fn first_page<'p>(
+    catalog: &CatalogIndex,
+    ahead: impl Iterator<Item = &'p Arc<Performance>>,
+    now_ms: u64,
+) -> (Vec<Arc<Performance>>, bool) {
+    let mut ahead = ahead.peekable();
+    let mut days = BTreeSet::new();
+    let mut has_room = |shown: &&Arc<Performance>| {
+        days.insert(listed_day(catalog, shown, now_ms));
+        days.len() <= DAYS_MAX
+    };
+    let mut shown: Vec<_> =
+        std::iter::from_fn(|| ahead.next_if(&mut has_room)).take(PERFORMANCES_MAX).cloned().collect();
+    // Move a partial day to the next page, unless it is the only day.
+    if let Some(cut) = ahead.peek().map(|next| listed_day(catalog, next, now_ms))
+        && let Some(begin @ 1..) = shown.iter().position(|shown| listed_day(catalog, shown, now_ms) == cut)
+    {
+        shown.truncate(begin);
+    }
+    (shown, ahead.peek().is_some())
 }
 
 impl Showtimes {
@@ -153,7 +189,20 @@ impl Showtimes {
             let separator = if href.contains('?') { '&' } else { '?' };
             *href = format!("{href}{separator}code={}", url_encode(&code));
         }
+        self.keep_on_other_days("code", code.clone());
         self.code = code;
+    }
+
+    /// Adds a query parameter to the day picker's links and form.
+    pub(super) fn keep_on_other_days(&mut self, name: &'static str, value: String) {
+        if let Some(picker) = &mut self.picker {
+            picker.kept.push((name, value));
+        }
+    }
+
+    /// Returns whether the event has no performance to show on any day.
+    pub(super) const fn is_empty(&self) -> bool {
+        self.days.is_empty() && self.picker.is_none()
     }
 
     pub(super) fn new(
@@ -161,7 +210,7 @@ impl Showtimes {
         catalog: &CatalogIndex,
         texts: Texts,
         event: EventId,
-        dates: &PerformanceBatch,
+        dates: PerformanceBatch,
         now_ms: u64,
     ) -> Self {
         let place = |venue| catalog.venue(venue).map(|venue| format_venue_and_city(&venue.facts));
@@ -184,7 +233,6 @@ impl Showtimes {
                 }),
             }
         }
-        let shown_at: BTreeSet<_> = dates.shown.iter().map(|shown| shown.venue).collect();
         let choices = dates.venues.iter().filter(|_venue| dates.venues.len() > 1);
         let choices = choices.filter_map(|id| {
             Some(VenueOption { id: *id, name: place(*id)?, is_chosen: dates.only == Some(*id) })
@@ -193,20 +241,16 @@ impl Showtimes {
         let cursor = last.and_then(|last| encode_cursor((last.schedule.starts_at_ms, last.id)));
         let at = dates.only.map(|venue| format!("&at={venue}")).unwrap_or_default();
         let mut venues: Vec<_> = choices.collect();
-        let wanted = dates
-            .shown
-            .iter()
-            .find(|shown| Some(shown.id) == dates.wanted)
-            .map(|shown| listed_day(catalog, shown, now_ms));
         venues.sort_by(|one, other| one.name.cmp(&other.name));
+        let day =
+            dates.picker.as_ref().map(|picker| format!("&day={}", picker.chosen.date)).unwrap_or_default();
+        let kept = dates.only.map(|venue| ("at", venue.to_string())).into_iter().collect();
         Self {
+            picker: dates.picker.map(|picker| DayPicker { kept, ..picker }),
             has_had_dates: catalog.showtimes(event, 0).next().is_some(),
-            has_tabs: days.len() > 1
-                && dates.shown.len() > DAY_TABS_THRESHOLD * shown_at.len().min(days.len()),
-            open_day: days.keys().position(|day| Some(*day) == wanted).unwrap_or(0),
             days: days.into_values().collect(),
             venues,
-            next: cursor.map(|cursor| format!("?cursor={cursor}{at}")),
+            next: cursor.map(|cursor| format!("?cursor={cursor}{at}{day}")),
             code: String::new(),
             has_malformed_code: false,
         }
@@ -216,7 +260,8 @@ impl Showtimes {
     pub(super) fn only(&self) -> Option<&ShowtimeButton> {
         let mut all = self.days.iter().flat_map(|day| &day.stages).flat_map(|stage| &stage.showings);
         let first = all.next()?;
-        (all.next().is_none() && self.next.is_none() && self.venues.is_empty()).then_some(first)
+        (all.next().is_none() && self.next.is_none() && self.venues.is_empty() && self.picker.is_none())
+            .then_some(first)
     }
 
     /// Returns the target of the page's main button.
@@ -231,20 +276,9 @@ impl Showtimes {
             let mut all = self.days.iter().flat_map(|day| &day.stages).flat_map(|stage| &stage.showings);
             all.find(|showing| states.contains(&showing.state))
         };
-        let sold_out = first(&["full"]).filter(|_full| first(&["open", "few"]).is_none());
+        let has_open_day = self.picker.iter().flat_map(|picker| &picker.tabs).any(|tab| tab.state == "open");
+        let sold_out = first(&["full"]).filter(|_full| !has_open_day && first(&["open", "few"]).is_none());
         first(&["soon"]).or(sold_out)?.href.clone()
-    }
-}
-
-impl DayShowtimes {
-    /// Returns the performance whose state labels the day's tab, if every performance of the day is sold out,
-    /// cancelled or over. A sold-out one takes precedence, because it has a waitlist.
-    pub(super) fn unavailable(&self) -> Option<&ShowtimeButton> {
-        let showings = || self.stages.iter().flat_map(|stage| &stage.showings);
-        if showings().any(|showing| !matches!(showing.state, "full" | "over")) {
-            return None;
-        }
-        showings().min_by_key(|showing| showing.state != "full")
     }
 }
 

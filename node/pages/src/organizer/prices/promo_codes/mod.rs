@@ -33,6 +33,8 @@ use crate::web::formatting::url_encode;
 use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 const CODES_PER_PAGE: usize = 20;
+/// Maximum number of performances that a link can lead to. Buyers reach later ones from the event page.
+const LINK_TARGETS_MAX: usize = 100;
 /// The API's discount fields. The form has one choice among them, and one value.
 const DISCOUNT_KINDS: [&str; 3] = ["percent_off", "amount_off", "set_price"];
 const DISCOUNT_VALUE: &str = "discount_value";
@@ -77,6 +79,7 @@ struct CodesPage {
     has_codes: bool,
     search: String,
     link_targets: Vec<FieldOption>,
+    has_more_targets: bool,
     rows: Vec<CodeRow>,
     next: Option<String>,
     form: FormView,
@@ -205,7 +208,7 @@ async fn build_page(
     let (localizer, here, choices) = (&organizer.localizer, page_path(id), EventChoices::new(organizer, id));
     let has_codes = !(list.codes.is_empty() && search.is_empty() && query.from.is_empty());
     let mut link_targets = vec![FieldOption::new("", localizer.t("promo-link-event"))];
-    for (performance, starts_at_ms, venue) in &choices.upcoming {
+    for (performance, starts_at_ms, venue) in choices.upcoming.iter().take(LINK_TARGETS_MAX) {
         let (name, zone) = choices.venue(Some(*venue));
         let label = format!("{}, {name}", localizer.format_time(*starts_at_ms, &zone).text);
         let value = performance.to_string();
@@ -242,6 +245,7 @@ async fn build_page(
             .with_submit_label(localizer.t("promo-create")),
         search,
         link_targets,
+        has_more_targets: choices.upcoming.len() > LINK_TARGETS_MAX,
         here,
     })
 }
@@ -264,8 +268,10 @@ impl EventChoices {
             choices.concessions.extend(shown.sale.concessions.iter().cloned());
         }
         let upcoming = catalog.upcoming_for_event(event, organizer.localizer.now_ms());
-        choices.upcoming =
-            upcoming.map(|shown| (shown.id, shown.schedule.starts_at_ms, shown.venue)).collect();
+        choices.upcoming = upcoming
+            .take(LINK_TARGETS_MAX + 1)
+            .map(|shown| (shown.id, shown.schedule.starts_at_ms, shown.venue))
+            .collect();
         choices
     }
 
