@@ -34,4 +34,11 @@ impl Order {
     pub fn is_comp(&self) -> bool {
         self.choice.gateway == COMP_GATEWAY
     }
+
+    /// Returns whether an organizer or a till gave the tickets away. Their lines are discounted to zero, and may be named
+    /// after a price tier that is not the reason.
+    #[must_use]
+    pub fn is_given_away(&self) -> bool {
+        self.is_comp() || (self.is_paid_at_counter() && self.choice.method == "free")
+    }
 }

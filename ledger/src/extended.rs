@@ -21,6 +21,7 @@ use crate::contact::{ContactInput, InvalidContact};
 use crate::contact_records::ContactCorrection;
 use crate::discarded::{DiscardedCommand, DiscardedRefusal};
 use crate::documents::{InvoiceRequest, MissingContent};
+use crate::guest_list::GuestAddition;
 use crate::ids::{
     AccountId, AllotmentId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId,
 };
@@ -106,6 +107,9 @@ pub enum ExtendedCommand {
     /// Places an order for each hold. One payment books all of them or none.
     #[stored(since = 20)]
     OrderHolds(Box<BasketOrder>),
+    /// Books comps for all new guests of a [guest list](crate::guest_list), or for none.
+    #[stored(since = 22)]
+    AddGuests(Box<GuestAddition>),
     /// Lets the customer of a reservation pay it online.
     #[stored(since = 20)]
     IssuePaymentLink(Box<PaymentLinkRequest>),
@@ -309,6 +313,7 @@ impl ExtendedCommand {
             Self::Order(placement) => Some(placement.seats.partition()),
             Self::JoinHolds { holds, .. } => holds.first().map(|(hold, _secret)| hold.partition()),
             Self::OrderHolds(request) => request.holds.first().map(|entry| entry.hold.partition()),
+            Self::AddGuests(addition) => Some(addition.performance.partition()),
             Self::IssuePaymentLink(request) => Some(request.reservation.partition()),
             Self::RecordPayment(payment) => Some(payment.order.partition()),
             Self::ReversePayment(reversal) => Some(reversal.order.partition()),
@@ -366,6 +371,7 @@ impl ExtendedCommand {
             | Self::ResizeHold(_)
             | Self::JoinHolds { .. }
             | Self::OrderHolds(_)
+            | Self::AddGuests(_)
             | Self::IssuePaymentLink(_)
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
@@ -416,6 +422,7 @@ impl ExtendedCommand {
             | Self::ResizeHold(_)
             | Self::JoinHolds { .. }
             | Self::OrderHolds(_)
+            | Self::AddGuests(_)
             | Self::IssuePaymentLink(_)
             | Self::Discarded(_)
             | Self::RemoveSandboxSales(_)
@@ -440,6 +447,9 @@ pub enum ExtendedOutcome {
     /// The result of [`ExtendedCommand::OrderHolds`].
     #[stored(since = 20)]
     BasketOrdered(PlacedBasket),
+    /// The orders that [`ExtendedCommand::AddGuests`] booked.
+    #[stored(since = 22)]
+    GuestsAdded(Vec<OrderId>),
     /// The card after a [`CardCommand`].
     #[stored(since = 20)]
     Card(Box<CardState>),

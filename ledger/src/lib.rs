@@ -89,6 +89,7 @@ pub mod exchange;
 mod extended;
 mod free_orders;
 pub mod gateway_calls;
+pub mod guest_list;
 pub mod hall_schedule;
 pub mod history;
 pub mod hold;

@@ -583,6 +583,7 @@ impl LedgerEntry<'_> {
             ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),
             ExtendedCommand::JoinHolds { holds, extend } => self.join_holds(holds, *extend),
             ExtendedCommand::OrderHolds(request) => self.order_holds(request),
+            ExtendedCommand::AddGuests(addition) => self.add_guests(addition),
             ExtendedCommand::IssuePaymentLink(request) => self.issue_payment_link(request).map(from_base),
             ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
             ExtendedCommand::ReversePayment(reversal) => self.reverse_payment(reversal),

@@ -32,6 +32,7 @@ mod gateway_calls;
 mod gateway_updates;
 mod gift_card_products;
 mod gift_cards;
+mod guest_list;
 mod hall_overlaps;
 mod hold_previews;
 mod hold_resizing;

@@ -16,13 +16,17 @@ use crate::pricing::SaleKind;
 use crate::refusal::Refusal;
 
 impl LedgerEntry<'_> {
+    pub(in crate::apply) fn issue_comps(&mut self, request: &CompRequest) -> CommandResult {
+        check_buyer(&request.recipient)?;
+        self.book_free_tickets(request)
+    }
+
     /// Books free tickets. The sale period, the waiting room, the waitlist and the ticket limit do not apply.
     /// In an area, they take [withheld tickets](crate::capacity) before free ones.
-    pub(in crate::apply) fn issue_comps(&mut self, request: &CompRequest) -> CommandResult {
+    pub(super) fn book_free_tickets(&mut self, request: &CompRequest) -> CommandResult {
         let CompRequest { performance, selection, secret, recipient, reason, by } = request;
         let (performance, now_ms, max_seats) =
             (*performance, self.at.now_ms, self.limits.max_seats_per_hold());
-        check_buyer(recipient)?;
         self.check_sales_open(performance.partition())?;
         let inventory = self.scheduled_inventory(performance)?;
         if inventory.offer.terms.has_ended(now_ms) {

@@ -4,6 +4,7 @@ mod basket_fees;
 mod baskets;
 mod comps;
 mod contact;
+mod guest_list;
 mod order_checks;
 pub(super) mod orders;
 mod sales;
