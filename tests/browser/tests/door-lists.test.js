@@ -30,6 +30,15 @@ test("a day's entries stop counting when the next day begins", () => {
   assert.deepEqual([199, 200].map((atMs) => dayUse(manifest, use, atMs).entries), [1, 0]);
 });
 
+test("a ticket is for a later slot only while an earlier one in its hall is nearer", () => {
+  const at = (time) => `2027-07-02T${time}Z`;
+  const date = (id, hall = "Gallery") => ({ id, hall, starts_at: at(id) });
+  const dates = [date("13:00"), date("13:10"), date("14:00"), date("17:30"), date("20:00", "Club")];
+  const post = { office: { venue: { time_zone: "UTC" } }, dates, picked: [] };
+  const later = (now) => dates.map(({ id }) => id).filter((id) => new Lists(post, {}, {}, { nowMs: () => Date.parse(at(now)) }).isLaterSlot(id));
+  assert.deepEqual(["12:58", "13:40", "18:30"].map(later), [["14:00", "17:30"], ["17:30"], []]);
+});
+
 test("a festival is chosen on each of its days, and yesterday's show is not", () => {
   const startMs = Date.parse("2027-07-02T12:00Z");
   const at = (hours) => new Date(startMs + hours * HOUR_MS).toISOString();

@@ -201,6 +201,37 @@ test("wheelchair spaces are listed, checked in and printed, and an offline scan 
   assert.match(await phone.page.locator(".door-note").textContent(), /wheelchair space/);
 });
 
+test("one tap checks in a whole booking, and guests are found by name, also offline", async (t) => {
+  const venue = await newVenue();
+  const [first, second] = [await venue.sell(3), await venue.sell(3)];
+  await organizer("POST", `/v1/performances/${venue.tonight}/guests`, { text: "Ana Núñez +1" });
+  const phone = await scannerAt(t, venue, "North", { maySearch: true });
+  const checkInAll = () => phone.verdict(() => phone.button("Check in all").click());
+  // The used code stays on the screen, however slow the machine is.
+  const showGroup = async ({ codes }) => [await phone.scan(codes[0]), await phone.scan(codes[0])];
+  await showGroup(first);
+  assert.equal(await checkInAll(), "admitted");
+  assert.match(await said(phone.page), /2 of 2 checked in/);
+  assert.deepEqual(await violations(phone.page), []);
+  await phone.button("Next").click();
+  phone.page.once("dialog", (dialog) => dialog.accept());
+  await phone.button("Undo last scan").click();
+  await phone.page.getByText("The scan was undone").waitFor();
+  assert.equal((await venue.count()).admitted, 1);
+
+  phone.wifi.state = "down";
+  await showGroup(second);
+  assert.equal(await checkInAll(), "admitted, alone");
+  assert.equal(await phone.scan(second.codes[2]), "used, alone");
+  await phone.button("Next").click();
+  await phone.page.getByLabel("Name or booking").fill("nunez");
+  await phone.button("Search").click();
+  assert.equal(await checkInAll(), "admitted, alone");
+  await phone.reconnect();
+  await phone.is("online");
+  assert.deepEqual(await venue.count(), { admitted: 6, inside: 6, objections: 0, sold: 8 });
+});
+
 test("a pause within a code is bridged, and unreadable input gets a neutral hint", async (t) => {
   const venue = await newVenue();
   const { codes, tickets } = await venue.sell(2);

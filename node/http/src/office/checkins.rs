@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::bookings::OfficeSeat;
+use super::door_groups::{TicketRun, companion_claims};
 use super::fields::RequestLanguage;
 use super::order_lines::{DoorAddOn, DoorAnswer};
 use super::staff::{AuthorizedStaff, StaffCredentials, StaffPermission};
@@ -52,6 +53,9 @@ struct ScanForm {
     /// Alternative to `code`, for an attendee who was found by name.
     #[schema(value_type = Option<String>)]
     ticket_id: Option<TicketId>,
+    /// With `code`: checks in this ticket of the code's `group` instead. It needs no permission to search.
+    #[schema(value_type = Option<String>)]
+    companion_id: Option<TicketId>,
     /// Name of the gate. A scanner always uses its assigned gate.
     gate: Option<String>,
     /// Whether the attendee is leaving.
@@ -158,6 +162,9 @@ pub(super) struct TicketHolderInfo {
     /// The add-ons of the whole booking. Omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     add_ons: Vec<DoorAddOn>,
+    /// The valid tickets that the buyer holds in this booking, if this is one of several. Otherwise omitted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    group: Vec<TicketRun>,
 }
 
 /// Attendance counts.
@@ -199,6 +206,7 @@ impl TicketHolderInfo {
             note: note.text.clone(),
             answers: DoorAnswer::list(order),
             add_ons: DoorAddOn::list(extras),
+            group: TicketRun::group_of(order, index),
         })
     }
 
@@ -322,6 +330,13 @@ impl ScanForm {
     }
 
     fn claims(&self, app: &App, office: OfficeId) -> Result<Result<TicketClaims, Denial>, Failure> {
+        match (self.own_claims(app, office)?, self.companion_id) {
+            (Ok(shown), Some(companion)) => companion_claims(app, shown, companion),
+            (claims, _) => Ok(claims),
+        }
+    }
+
+    fn own_claims(&self, app: &App, office: OfficeId) -> Result<Result<TicketClaims, Denial>, Failure> {
         let Some(barcode) = self.old_barcode() else {
             return verified_claims(app, office, self.code.as_deref(), self.ticket_id);
         };

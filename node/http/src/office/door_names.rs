@@ -10,7 +10,7 @@ use marquee_services::selling::codes::TicketClaims;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::checkins::TicketHolderInfo;
+use super::checkins::{TicketHolderInfo, shown_number};
 use super::door_manifest::{Door, DoorState, run_blocking_read};
 use super::door_summary::version_of;
 use super::fields::RequestLanguage;
@@ -37,6 +37,26 @@ pub(super) struct EncryptedTicketHolder {
     /// The plaintext is JSON with `name`, `place`, `kind`, `category`, `note` and any `seat_kind`, `answers` and `add_ons`.
     /// The key is the SHA-256 of `key:` and the code.
     sealed: String,
+}
+
+/// An entry of the guest list. It is not encrypted, because a guest has no code to show.
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct DoorGuest {
+    /// The booking's short number.
+    number: String,
+    /// The guest's name.
+    name: String,
+    /// The valid tickets.
+    tickets: Vec<DoorGuestTicket>,
+}
+
+/// A valid ticket of a guest.
+#[derive(Debug, Serialize, ToSchema)]
+struct DoorGuestTicket {
+    #[schema(value_type = String)]
+    id: TicketId,
+    #[serde(flatten)]
+    holder: TicketHolderInfo,
 }
 
 /// Get encrypted ticket holder names for offline scanning
@@ -98,6 +118,20 @@ impl NameBatch {
     /// The hash includes each order's secret, so a lost scanner cannot use it to confirm a guessed name.
     pub(super) fn version(&self, door: &Door<'_>) -> String {
         version_of(&(&self.bookings, format_version(door)))
+    }
+
+    pub(super) fn guests(&self, door: &Door<'_>) -> Vec<DoorGuest> {
+        let listed = self.bookings.iter().filter(|(order, _note, _extras)| order.is_on_guest_list());
+        let guests = listed.map(|(order, note, extras)| {
+            let tickets = order.valid_tickets().filter_map(|(index, _ticket)| {
+                let index = u8::try_from(index).ok()?;
+                let holder = TicketHolderInfo::new(&door.shop, order, index, note, extras, door.texts)?;
+                Some(DoorGuestTicket { id: order.id.ticket(index), holder })
+            });
+            let number = shown_number(order).to_string();
+            DoorGuest { number, name: order.buyer.name.clone(), tickets: tickets.collect() }
+        });
+        guests.collect()
     }
 
     /// Signs every code again, which costs much more than reading the batch.

@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 
 use super::door_attendance::AttendanceTotals;
 use super::door_manifest::{Door, DoorLists, DoorScans, DoorState, KnownVersions, run_blocking_read};
-use super::door_names::{EncryptedTicketHolder, NameBatch, names_version};
+use super::door_names::{DoorGuest, EncryptedTicketHolder, NameBatch, names_version};
 use super::fields::RequestLanguage;
 use super::staff::{OfficePathId, StaffCredentials, StaffPermission};
 use crate::extract::{Id, PagedList, Pagination, Query};
@@ -78,6 +78,9 @@ struct DoorNameBatch {
     /// Omitted if the request listed this version.
     #[serde(skip_serializing_if = "Option::is_none")]
     names: Option<Vec<EncryptedTicketHolder>>,
+    /// The bookings that are on the guest list. Returned with `names`, to staff who may search, if there are any.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    guests: Vec<DoorGuest>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -245,7 +248,7 @@ async fn list_name_batches(
     Query(query): Query<NamesQuery>,
     page: Pagination,
 ) -> Result<axum::Json<PagedList<DoorNameBatch>>, Problem> {
-    who.authorize(&app, office, StaffPermission::Scanning)?;
+    let may_search = who.authorize(&app, office, StaffPermission::Scanning)?.may_search();
     run_blocking_read(move || {
         let (first, resume_after): (usize, Option<OrderId>) = page.decode_cursor()?.unwrap_or_default();
         let requested =
@@ -272,7 +275,8 @@ async fn list_name_batches(
                     let is_known = known.split('.').any(|known| known == version);
                     let names = (!is_known).then(|| batch.encrypt(&door)).transpose()?;
                     name_count += names.as_ref().map_or(0, Vec::len);
-                    items.push(DoorNameBatch { performance_id: id, version, names });
+                    let guests = if may_search && !is_known { batch.guests(&door) } else { Vec::new() };
+                    items.push(DoorNameBatch { performance_id: id, version, names, guests });
                 }
                 after = batch.next;
                 if after.is_none() {

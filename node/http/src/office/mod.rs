@@ -22,6 +22,7 @@ mod customers;
 pub mod devices;
 mod door_attendance;
 mod door_barcodes;
+mod door_groups;
 mod door_manifest;
 mod door_names;
 pub(crate) mod door_rules;

@@ -11,7 +11,7 @@ import { dayUse, encryptedHolder, revocation } from "./lists.js";
 /** @import { Claims } from "./codes.js" */
 /** @import { Verdict } from "./gate.js" */
 /** @import { Lists, Manifest, Use } from "./lists.js" */
-/** @typedef {{code: string, claims?: Claims | OldTicket, isExit: boolean, atMs: number, use: Use}} Shown a code, and how its ticket was used before */
+/** @typedef {{code: string, claims?: Claims | OldTicket | import("./gate.js").Found, isExit: boolean, atMs: number, use: Use}} Shown a code, and how its ticket was used before */
 
 /** @type {(lists: Lists, shown: Shown) => Promise<Verdict>} */
 export async function decideAlone(lists, shown) {
@@ -29,7 +29,7 @@ export async function decideAlone(lists, shown) {
   const decrypt = (/** @type {string} */ key) => bearerOf(key, (tag) => encryptedHolder(names.rows.get(claims.performance), tag));
   // A box office lists the seats of other nodes' codes under the ticket's id.
   const bearer = "seat" in claims ? claims.seat : ((await decrypt(code)) ?? (await decrypt(claims.ticket)));
-  const ticket = { title: date?.title, starts_at: date?.starts_at ?? new Date(claims.startsAtMs).toISOString(), ...bearer };
+  const ticket = { title: date?.title, starts_at: date?.starts_at ?? new Date(claims.startsAtMs ?? 0).toISOString(), ...bearer };
   if (!lists.chosen().some(({ id }) => id === claims.performance)) return { result: "refused", reason: "other_date", ticket };
   const manifest = manifests.rows.get(claims.performance);
   if (!manifest) return { result: "undecided", reason: "no_lists", ticket };
@@ -41,7 +41,7 @@ export async function decideAlone(lists, shown) {
   return { result: reason ? "refused" : "admitted", reason, ...known };
 }
 
-/** @type {(manifest: Manifest, shown: Shown, bearer: Seat | undefined) => string | undefined} */
+/** @type {(manifest: Manifest, shown: Shown, bearer: Partial<Seat> | undefined) => string | undefined} */
 function entryDenial(manifest, { claims, atMs, use }, bearer) {
   const revoked = revocation(manifest, claims);
   if (revoked) return revoked;

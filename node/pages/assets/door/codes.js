@@ -1,7 +1,8 @@
 /** Ticket codes: what they say, whether they are signed, and the name that each unseals. See node/services/src/selling/codes.rs. */
 
 /** @typedef {{keyNumber: number, ticket: string, counter: number, performance: string, office: string, serial: number, startsAtMs: number}} Claims */
-/** @typedef {{name: string, place: string, kind: string, seat_kind?: string, category: number, note: string} & import("../office/booking-notes.js").Extras} Bearer */
+/** @typedef {{from: number, to: number, category: number, serial: number}} TicketRun Consecutive ticket indices, inclusive. */
+/** @typedef {{name: string, place: string, kind: string, seat_kind?: string, category: number, note: string, group?: TicketRun[]} & import("../office/booking-notes.js").Extras} Bearer */
 
 export const TICKET_PREFIX = "MQ1.";
 /** A ticket code at the end of the input. Stray key presses or an aborted scan may precede it. */
@@ -12,7 +13,7 @@ const BOOKING_NUMBER = /^[a-z\d]{1,7}[- ][a-z\d]{5,9}$/i;
 const DOMAIN = "marquee ticket v1\0";
 const CLAIMS_BYTES = 47;
 const NONCE_BYTES = 12;
-const ID_DIGITS = "0123456789abcdefghjkmnpqrstvwxyz";
+export const ID_DIGITS = "0123456789abcdefghjkmnpqrstvwxyz";
 
 /** @type {(code: string) => Claims | undefined} What a code says, whoever wrote it. */
 export function claimsOf(code) {

@@ -17,7 +17,7 @@ import { Failed } from "./line.js";
  * @property {(Use & {id: string})[]} used
  * @property {(Counts & {id: string})[]} [undone]
  */
-/** @typedef {{version: string, names?: {tag: string, sealed: string}[]}} NameBatch without `names` if the phone has them */
+/** @typedef {{version: string, names?: {tag: string, sealed: string}[], guests?: import("./search.js").Guest[]}} NameBatch without `names` if the phone has them */
 /**
  * @template Item
  * @typedef {Promise<(Item & {performance_id: string})[]>} Items

@@ -7,7 +7,7 @@
 
 import { decideAlone } from "./alone.js";
 import { SERIES_BARCODE, findOldTicket, hasOldBarcodes } from "./barcodes.js";
-import { TICKET_PREFIX, claimsOf, randomKey, unreadableReason } from "./codes.js";
+import { ID_DIGITS, TICKET_PREFIX, claimsOf, randomKey, unreadableReason } from "./codes.js";
 import { downloadCounts } from "./downloads.js";
 import { Failed } from "./line.js";
 import { dayUse, joinUse } from "./lists.js";
@@ -27,8 +27,21 @@ import { firstGenuine } from "./readings.js";
  * @property {boolean} [is_inconclusive] Whether an offline box office does not know the ticket, which may have been sold elsewhere since.
  * @property {boolean} [isAlone]
  * @property {boolean} [isRepeat] Whether a used code is the one that this phone admitted moments ago.
+ * @property {boolean} [isLater] Whether an admitted ticket is for a later time slot.
+ * @property {Found[]} [others] The tickets of the same booking that are not inside yet.
  */
-/** @typedef {{code?: string, ticket_id?: string, key: string, gate: string, is_exit: boolean, performance_ids: string[]}} ScanForm */
+/**
+ * @typedef {object} Found A ticket that staff chose.
+ * @property {string} ticket
+ * @property {string} performance
+ * @property {number} serial
+ * @property {number} [startsAtMs] Not needed, because the door knows the performance.
+ * @property {Partial<Bearer>} seat The details that the phone has without the node.
+ * @property {string} [via] The scanned code of another ticket of its booking.
+ */
+/** @typedef {{code?: string, ticket_id?: string, companion_id?: string, key: string, gate: string, is_exit: boolean, performance_ids: string[]}} ScanForm */
+/** @typedef {{form: ScanForm, ticket: string, verdict: Verdict, atMs: number, together?: Passage[]}} Passage */
+/** @typedef {{ask: (form: ScanForm) => Promise<Verdict | undefined>, passages: Passage[]}} Batch Scans that share their requests and their undo. */
 /** @typedef {{number: number, office: string, ticket: string, form: ScanForm & {at: string}}} Unsent numbered in the order of passing */
 /**
  * @typedef {object} Objection Somebody whom the phone let in and the ledger would have refused.
@@ -50,7 +63,7 @@ export class Gate extends EventTarget {
   isAlone = false;
   /** @type {Map<string, {admitted: number, inside: number, sold: number}>} By performance, over all gates. */
   counts = new Map();
-  /** @type {{form: ScanForm, ticket: string, verdict: Verdict, atMs: number} | undefined} The last entry or exit at this phone, until it is undone. */
+  /** @type {Passage | undefined} The last entry or exit at this phone, until it is undone. */
   lastPassage;
   /** @type {Promise<unknown>} */
   #turn = Promise.resolve();
@@ -89,16 +102,31 @@ export class Gate extends EventTarget {
 
   /**
    * Scans are decided one after the other, so that each sees the one before.
-   * @param {string | {ticket: string, performance: string}} shown a code, or a ticket that was found by name
+   * @param {string | Found} shown a code, or a ticket that was found by name
    * @param {boolean} isExit
    * @param {string[]} [alternatives] other readings of a code that a handheld scanner typed
    * @returns {Promise<Verdict>}
    */
   scan(shown, isExit, alternatives = []) {
-    const decided = this.#turn.then(() => this.#decideReadings(shown, isExit, alternatives)).catch((error) => {
-      reportError(error);
-      return /** @type {Verdict} */ ({ result: "undecided", reason: "broken" });
+    return this.#inTurn(() => this.#decideReadings(shown, isExit, alternatives).catch(broken));
+  }
+
+  /** @type {(tickets: Found[]) => Promise<Verdict[]>} Checks in different tickets together. */
+  scanAll(tickets) {
+    return this.#inTurn(() => {
+      /** @type {ScanForm[]} */
+      const forms = [];
+      // Each decision asks before its first `await`, so all forms are there when this runs.
+      const answers = Promise.resolve().then(() => this.#ask(forms, true));
+      /** @type {Batch} */
+      const batch = { ask: (form) => forms.push(form) && answers.then((all) => all[forms.indexOf(form)]), passages: [] };
+      return Promise.all(tickets.map((found) => this.#decide(found, false, undefined, batch).catch(broken)));
     });
+  }
+
+  /** @type {<T>(decide: () => Promise<T>) => Promise<T>} */
+  #inTurn(decide) {
+    const decided = this.#turn.then(decide);
     this.#turn = decided.then(() => this.dispatchEvent(new Event("change")));
     return decided;
   }
@@ -111,9 +139,10 @@ export class Gate extends EventTarget {
     // An offline scan must reach the ledger before it can be undone there.
     await this.pulse();
     if (this.isAlone) throw new Failed();
-    const { code = "", key } = passage.form;
-    await this.lists.line.ask("/v1/checkins/undo", { body: claimsOf(code) ? { code, key } : { ticket_id: passage.ticket, key } });
-    await this.store.write(() => this.store.unsent.drop((scan) => scan.form.key === key));
+    for (const { form: { code = "", companion_id, key }, ticket } of passage.together ?? [passage]) {
+      await this.lists.line.ask("/v1/checkins/undo", { body: claimsOf(code) && !companion_id ? { code, key } : { ticket_id: ticket, key } });
+      await this.store.write(() => this.store.unsent.drop((scan) => scan.form.key === key));
+    }
     if (this.lastPassage === passage) this.lastPassage = undefined;
     await Promise.all([this.refresh(), this.pulse()]);
   }
@@ -131,8 +160,8 @@ export class Gate extends EventTarget {
     return verdict.reason === "forged" ? { ...verdict, reason: "unknown_barcode" } : verdict;
   }
 
-  /** @type {(shown: Parameters<Gate["scan"]>[0], isExit: boolean, old?: OldTicket) => Promise<Verdict>} */
-  async #decide(shown, isExit, old) {
+  /** @type {(shown: Parameters<Gate["scan"]>[0], isExit: boolean, old?: OldTicket, batch?: Batch) => Promise<Verdict>} */
+  async #decide(shown, isExit, old, batch) {
     const { post, clock } = this.lists;
     const code = typeof shown === "string" ? shown : undefined;
     const claims = claimsOf(code ?? "");
@@ -144,23 +173,32 @@ export class Gate extends EventTarget {
     const attempt = `${isExit} ${code ?? ticket}`;
     const [atMs, use] = [clock.nowMs(), this.store.uses.rows.get(ticket) ?? { performance, entries: 0, exits: 0 }];
     const { key, before } = this.#unanswered.get(attempt) ?? { key: randomKey(), before: use };
-    const form = { ...(code ? { code } : { ticket_id: ticket }), key, gate: post.gate, is_exit: isExit, performance_ids: chosen };
+    const found = typeof shown === "string" ? undefined : shown;
+    const proof = code ? { code } : found?.via ? { code: found.via, companion_id: ticket } : { ticket_id: ticket };
+    const form = { ...proof, key, gate: post.gate, is_exit: isExit, performance_ids: chosen };
     // A ledger that has not heard of this ticket's last passage would let it in again.
     const asks = !this.isAlone && !this.unsent().some((scan) => scan.ticket === ticket);
     if (asks) this.#unanswered.set(attempt, { key, before });
-    const answer = asks ? await this.#ask(form, performance) : undefined;
+    const answer = asks ? await (batch?.ask(form) ?? this.#ask([form], false).then(([only]) => only)) : undefined;
     // An inconclusive answer can still name an entry at another gate since the last refresh.
     const known = answer?.first_at && use.entries === 0 ? { ...use, entries: 1, first_at: answer.first_at, first_gate: answer.first_gate } : use;
     /** @type {Verdict} */
     const verdict = answer && !answer.is_inconclusive ? answer : {
-      ...(code ? await decideAlone(this.lists, { code, claims: claims ?? old, isExit, atMs, use: known }) : { result: "undecided", reason: "no_line" }),
+      ...(await decideAlone(this.lists, { code: code ?? "", claims: claims ?? old ?? found, isExit, atMs, use: known })),
       isAlone: true,
     };
     const { id = ticket, performance_id = performance } = verdict.ticket ?? {};
     await this.#record(id, { ...before, performance: performance_id }, { ...form, at: new Date(atMs).toISOString() }, verdict);
     if (!verdict.isAlone || passes(verdict)) this.#unanswered.delete(attempt);
     if (passes(verdict)) this.#unanswered.delete(`${!isExit} ${code ?? ticket}`);
-    if (passes(verdict)) this.lastPassage = { form, ticket: id, verdict, atMs };
+    if (passes(verdict)) {
+      this.lastPassage = { form, ticket: id, verdict, atMs, together: batch?.passages };
+      batch?.passages.push(this.lastPassage);
+    }
+    verdict.isLater = verdict.result === "admitted" && this.lists.isLaterSlot(performance_id);
+    if (code && ["admitted", "used"].includes(verdict.result)) {
+      verdict.others = companions(this.lists, code, { ticket: id, performance: performance_id }, verdict.ticket?.group);
+    }
     return verdict.result === "used" && this.#wasJustAdmitted(code, atMs) ? { ...verdict, isRepeat: true } : verdict;
   }
 
@@ -170,17 +208,22 @@ export class Gate extends EventTarget {
     return code !== undefined && last?.form.code === code && last.verdict.result === "admitted" && nowMs - last.atMs < REPEAT_MS_MAX;
   }
 
-  /** @type {(form: ScanForm, performance: string) => Promise<Verdict | undefined>} */
-  async #ask(form, performance) {
+  /** @type {(forms: ScanForm[], isBatch: boolean) => Promise<Verdict[]>} Returns fewer verdicts if the node stops responding. */
+  async #ask(forms, isBatch) {
+    const { line } = this.lists;
+    /** @type {Verdict[]} */
+    const verdicts = [];
     try {
-      const verdict = await this.lists.line.ask("/v1/checkins", { body: form, waitMs: ANSWER_MS_MAX });
-      Object.assign(this.counts.get(performance) ?? {}, verdict.count);
-      return verdict;
+      for (let at = 0; at < forms.length; at += BATCH_MAX) {
+        if (!isBatch) verdicts.push(await line.ask("/v1/checkins", { body: forms[at], waitMs: ANSWER_MS_MAX }));
+        else verdicts.push(...(await line.ask("/v1/checkins/batch", { body: { scans: forms.slice(at, at + BATCH_MAX) }, waitMs: PULSE_MS })).items);
+      }
     } catch (error) {
-      if (this.#shutsOut(error)) return { result: "undecided", reason: "shut_out" };
+      if (this.#shutsOut(error)) return forms.map(() => ({ result: "undecided", reason: "shut_out" }));
       this.isAlone = true;
-      return undefined;
     }
+    for (const { ticket, count } of verdicts) Object.assign(this.counts.get(ticket?.performance_id ?? "") ?? {}, count);
+    return verdicts;
   }
 
   /** @type {(ticket: string, before: Use, form: Unsent["form"], verdict: Verdict) => Promise<void>} */
@@ -276,6 +319,26 @@ export class Gate extends EventTarget {
     if (isShutOut && !this.#isStopped) this.dispatchEvent(new Event("shutout"));
     return isShutOut;
   }
+}
+
+/** @type {(lists: Lists, code: string, scanned: {ticket: string, performance: string}, group?: Bearer["group"]) => Found[]} The other tickets of a booking that are not inside yet. */
+function companions({ store, clock }, code, { ticket, performance }, group = []) {
+  // An id ends with the ticket's index plus one, in the last eight of ten bits.
+  const base = (ID_DIGITS.indexOf(ticket.at(-2) ?? "") >> 3) << 8;
+  const all = group.flatMap(({ from, to, category, serial }) => Array.from({ length: to - from + 1 }, (_none, at) => {
+    const bits = base + from + at + 1;
+    return { ticket: ticket.slice(0, -2) + ID_DIGITS[bits >> 5] + ID_DIGITS[bits & 31], performance, serial, seat: { category }, via: code };
+  }));
+  return all.filter((other) => {
+    const use = store.uses.rows.get(other.ticket);
+    return other.ticket !== ticket && !(use && dayUse(store.manifests.rows.get(performance), use, clock.nowMs()).entries_less_exits > 0);
+  });
+}
+
+/** @type {(error: unknown) => Verdict} */
+function broken(error) {
+  reportError(error);
+  return { result: "undecided", reason: "broken" };
 }
 
 /** @param {Verdict} verdict */

@@ -6,7 +6,7 @@ import { downloadManifests, downloadNames } from "./downloads.js";
 /** @import { Line } from "./line.js" */
 /** @import { Change, Store } from "./store.js" */
 
-/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, has_accessible_seats?: boolean}} Performance */
+/** @typedef {{id: string, title: string, hall: string, starts_at: string, ends_at?: string | null, has_accessible_seats?: boolean, is_cancelled?: boolean}} Performance */
 /**
  * @typedef {object} Post Where this phone works, and as whom.
  * @property {{key?: string, isAccount?: boolean}} proof
@@ -34,6 +34,7 @@ import { downloadManifests, downloadNames } from "./downloads.js";
  * @typedef {object} Names The encrypted ticket holders of a performance.
  * @property {string | null} [version]
  * @property {Record<string, Record<string, string>>} batches By tag, by the batch's version.
+ * @property {Record<string, import("./search.js").Guest[]>} [guests] The guest list, by the batch's version.
  */
 /** @typedef {{entries: number, exits: number}} Counts */
 /** @typedef {{starts_ms: number, entries: number, entries_less_exits: number}} DayUse */
@@ -71,7 +72,7 @@ export async function readOffice(line, id, clock) {
     if (!page.next || items.some(({ starts_at }) => Date.parse(starts_at) > office.now_ms + DAY_MS)) break;
     cursor = `&cursor=${page.next}`;
   }
-  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at, has_accessible_seats }) => ({ id, title, hall, starts_at, ends_at, has_accessible_seats })) };
+  return { office, dates: items.map(({ id, title, hall, starts_at, ends_at, has_accessible_seats, is_cancelled }) => ({ id, title, hall, starts_at, ends_at, has_accessible_seats, is_cancelled })) };
 }
 
 /** @type {(store: Store) => Change[]} Everything but what the ledger or the staff have yet to hear of. */
@@ -154,6 +155,19 @@ export class Lists {
     return pinned.length > 0 ? pinned : dates.filter((date) => isToday(Date.parse(date.starts_at)) || isRunning(date));
   }
 
+  /**
+   * Returns whether an earlier performance at this door and in the same hall is nearer than this one. Guests who are early for
+   * the only show are not, and neither is anybody in the last quarter of an hour.
+   * @param {string | undefined} id
+   */
+  isLaterSlot(id) {
+    const chosen = this.chosen();
+    const own = chosen.find((date) => date.id === id);
+    const nowMs = this.clock.nowMs();
+    const inMs = (/** @type {Performance} */ date) => Date.parse(date.starts_at) - nowMs;
+    return Boolean(own && inMs(own) > 15 * MINUTE_MS && chosen.some((date) => date.hall === own.hall && !date.is_cancelled && Math.abs(inMs(date)) < inMs(own)));
+  }
+
   /** The ledger's time of the oldest manifest; undefined while a list is missing. */
   asOfMs() {
     const { manifests, names } = this.store;
@@ -210,12 +224,13 @@ export class Lists {
     for (const id of ids) {
       const version = manifests.rows.get(id)?.names_version;
       const isCurrent = version && version === known.get(id)?.version;
-      if (!known.has(id) || (isDue && !isCurrent)) fetched.set(id, { version, batches: {} });
+      if (!known.has(id) || (isDue && !isCurrent)) fetched.set(id, { version, batches: {}, guests: {} });
     }
     if (fetched.size === 0) return;
-    for (const { performance_id: id, version, names: entries } of await downloadNames(this, [...fetched.keys()])) {
+    for (const { performance_id: id, version, names: entries, guests } of await downloadNames(this, [...fetched.keys()])) {
       const batch = entries ? Object.fromEntries(entries.map(({ tag, sealed }) => [tag, sealed])) : known.get(id).batches[version];
       fetched.get(id).batches[version] = batch;
+      fetched.get(id).guests[version] = (entries ? guests : known.get(id).guests?.[version]) ?? [];
     }
     await write(() => [...fetched].map(([id, row]) => names.put(id, row)));
     if (isDue) this.#namedAtMs = performance.now();

@@ -47,13 +47,13 @@ export class Scanning {
   constructor(gate, leave) {
     this.#gate = gate;
     this.#leave = leave;
-    this.#answer = new Answer(gate.lists);
+    this.#answer = new Answer(gate.lists, (tickets) => this.#scanAll(tickets));
   }
 
   /** @param {HTMLElement} main */
   async show(main) {
     const onCode = oncePerShowing((code, ...alternatives) => this.#scan(code, this.#isExit, alternatives));
-    const search = new Search(this.#gate.lists, onCode, (found, isExit) => this.#scan(found, isExit));
+    const search = new Search(this.#gate, onCode, (found, isExit) => (found.length > 1 ? this.#scanAll(found) : this.#scan(found[0], isExit)));
     this.#listAccessible.onclick = () => search.listAccessible();
     const expectsBarcodes = () => hasOldBarcodes(this.#gate.lists);
     // Right after the setup, the camera still faces the setup code.
@@ -76,11 +76,21 @@ export class Scanning {
   }
 
   /** @param {Parameters<Gate["scan"]>} scan */
-  async #scan(...scan) {
+  #scan(...scan) {
+    return this.#decide(async () => this.#answer.show(await this.#gate.scan(...scan)));
+  }
+
+  /** @param {import("./gate.js").Found[]} tickets */
+  #scanAll(tickets) {
+    return this.#decide(async () => this.#answer.showAll(await this.#gate.scanAll(tickets)));
+  }
+
+  /** @param {() => Promise<void>} answer */
+  async #decide(answer) {
     this.#answer.close();
     this.#undoNotice.textContent = "";
     this.#screen.dataset.asking = "true";
-    this.#answer.show(await this.#gate.scan(...scan));
+    await answer();
     this.#screen.dataset.asking = "false";
   }
 
@@ -89,8 +99,9 @@ export class Scanning {
     if (!passage) return;
     // A handheld scanner ends each code with Enter, which would press a focused button.
     this.#undo.blur();
-    const { form, verdict: { ticket } } = passage;
-    if (!confirm(t("door-undo-sure", { scan: dotted(form.is_exit ? t("door-exit") : t("door-entry"), ticket?.name, ticket?.place) }))) return;
+    const { form, verdict: { ticket }, together } = passage;
+    const what = together ? t("door-let-all-in") : dotted(ticket?.name, ticket?.place);
+    if (!confirm(t("door-undo-sure", { scan: dotted(form.is_exit ? t("door-exit") : t("door-entry"), what) }))) return;
     try {
       await this.#gate.undo(passage);
       this.#undoNotice.textContent = t("door-undone");

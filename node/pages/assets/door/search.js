@@ -1,4 +1,4 @@
-/** One field for a name, a booking number or a code, and the list of wheelchair spaces. Names are searched at the node, and are forgotten when the list is closed. */
+/** One field for a name, a booking number or a code, and the list of wheelchair spaces. Names are searched at the node, and are forgotten when the list is closed. Offline, the stored guest list is searched. */
 
 import { make } from "../elements.js";
 import { bookingNotes } from "../office/booking-notes.js";
@@ -11,16 +11,18 @@ import { Failed } from "./line.js";
 import { button, dotted, form, notice, when } from "./parts.js";
 import { barcodeReadings } from "./readings.js";
 
-/** @import { Lists } from "./lists.js" */
+/** @import { Gate } from "./gate.js" */
 /** @typedef {{id: string, name: string, place: string, kind: string, seat_kind?: string, is_valid: boolean, entries: number, exits: number}} Ticket */
 /** @typedef {{id: string, number: string, name: string, note: string, performance_id: string, tickets: Ticket[]} & import("../office/booking-notes.js").Extras} Booking */
+/** @typedef {{number: string, name: string, tickets: (import("./codes.js").Bearer & {id: string})[]}} Guest */
 /** @typedef {{name: string, performance_id: string, places: import("../office/seat-kinds.js").Seat[]}} Reservation */
 /** @typedef {{title: string, read: () => Promise<HTMLElement[]>, isPrintable?: boolean}} Listing */
-/** @typedef {(found: {ticket: string, performance: string}, isExit: boolean) => Promise<void>} Pass */
+/** @typedef {(found: import("./gate.js").Found[], isExit: boolean) => Promise<void>} Pass */
 
 const FOUND_MAX = 20;
 
 export class Search {
+  #gate;
   #lists;
   #onCode;
   #pass;
@@ -30,11 +32,13 @@ export class Search {
   results = make("div", { class: "stack door-found", "aria-live": "polite", "data-testid": "found" });
 
   /**
-   * @param {Lists} lists
+   * @param {Gate} gate
    * @param {import("./wedge.js").OnCode} onCode
    * @param {Pass} pass
    */
-  constructor(lists, onCode, pass) {
+  constructor(gate, onCode, pass) {
+    const { lists } = gate;
+    this.#gate = gate;
     this.#lists = lists;
     this.#onCode = onCode;
     this.#pass = pass;
@@ -70,7 +74,14 @@ export class Search {
 
   /** @param {string} words none closes the list */
   #find(words) {
-    return this.#show(words ? { title: words, read: () => this.#bookings(words) } : undefined);
+    return this.#show(words ? { title: words, read: () => (this.#gate.isAlone ? this.#guests(words) : this.#bookings(words).catch(() => this.#guests(words))) } : undefined);
+  }
+
+  /** @param {string} words */
+  async #guests(words) {
+    const found = findGuests(this.#lists, words);
+    const more = found.length > FOUND_MAX ? [notice("", t("door-found-more"))] : [];
+    return [notice("warn", t("door-found-offline")), ...found.slice(0, FOUND_MAX).map((booking) => this.#card(booking)), ...more];
   }
 
   /** @param {Listing} [listing] none closes the list */
@@ -133,7 +144,25 @@ export class Search {
   /** @param {Booking} booking */
   #card(booking) {
     const notes = [booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean);
-    return this.#cardOf(dotted(booking.name, booking.number), booking.performance_id, notes, booking.tickets.map((ticket) => this.#row(booking, ticket)));
+    const rows = booking.tickets.map((ticket) => this.#row(booking, ticket));
+    const outside = booking.tickets.filter(({ is_valid, entries, exits }) => is_valid && entries <= exits);
+    const card = this.#cardOf(dotted(booking.name, booking.number), booking.performance_id, notes, rows);
+    if (outside.length > 1) {
+      const count = make("strong", {}, t("door-outside", { count: outside.length }));
+      card.lastChild?.before(make("div", { class: "door-bar" }, count, this.#button(t("door-let-all-in"), booking, outside, false)));
+    }
+    return card;
+  }
+
+  /** @type {(label: string, booking: Booking, tickets: Ticket[], isExit: boolean) => HTMLButtonElement} */
+  #button(label, { performance_id: performance }, tickets, isExit) {
+    const act = button(label, async () => {
+      act.disabled = true;
+      // By name, a ticket counts with its current code.
+      await this.#pass(tickets.map((seat) => ({ ticket: seat.id, performance, serial: Number.MAX_VALUE, seat })), isExit);
+      await this.#show(this.#shown);
+    }, isExit ? "quiet" : "");
+    return act;
   }
 
   /** @type {(title: string, performance: string, notes: string[], rows: HTMLElement[]) => HTMLElement} */
@@ -147,17 +176,32 @@ export class Search {
   }
 
   /** @type {(booking: Booking, ticket: Ticket) => HTMLElement} */
-  #row(booking, { id, name, place, kind, is_valid, entries, exits }) {
+  #row(booking, ticket) {
+    const { id, name, place, kind, is_valid, entries, exits } = ticket;
     const isInside = entries > exits;
-    const act = button(isInside ? t("door-let-out") : t("door-let-in"), async () => {
-      act.disabled = true;
-      await this.#pass({ ticket: id, performance: booking.performance_id }, isInside);
-      await this.#show(this.#shown);
-    }, isInside ? "quiet" : "");
+    const act = this.#button(isInside ? t("door-let-out") : t("door-let-in"), booking, [ticket], isInside);
     act.setAttribute("aria-describedby", id);
     const details = dotted(name === booking.name ? "" : name, kind, isInside ? t("door-inside") : "");
     return make("li", { class: "door-bar" },
       make("p", { id }, place, make("small", { class: "soft" }, details)),
       is_valid ? act : make("strong", {}, t("door-verdict-cancelled")));
   }
+}
+
+/** @type {(lists: Gate["lists"], query: string) => Booking[]} Searches the stored names for every word of the query, ignoring case and accents. */
+function findGuests(lists, query) {
+  const { manifests, names, uses } = lists.store;
+  const fold = (/** @type {string} */ text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
+  const words = fold(query).split(/[\s,]+/);
+  return lists.chosen().flatMap(({ id: performance_id }) => {
+    const isValid = (/** @type {string} */ id) => !manifests.rows.get(performance_id)?.revoked.some((row) => row.id === id && row.reason === "cancelled");
+    const guests = Object.values(names.rows.get(performance_id)?.guests ?? {}).flat();
+    return guests.filter(({ name, number, tickets }) => {
+      const known = fold([name, number, ...tickets.map((ticket) => ticket.name)].join(" "));
+      return words.every((word) => known.includes(word));
+    }).map((guest) => ({
+      ...guest.tickets[0], ...guest, performance_id,
+      tickets: guest.tickets.map((ticket) => ({ entries: 0, exits: 0, ...uses.rows.get(ticket.id), ...ticket, is_valid: isValid(ticket.id) })),
+    }));
+  });
 }

@@ -107,6 +107,38 @@ async fn scanner_is_set_up_once_uploads_offline_scans_and_is_revoked() {
 }
 
 #[tokio::test]
+async fn one_code_checks_in_only_the_tickets_that_its_buyer_holds() {
+    let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
+    let scanner = organizer.set_up_device(office, json!({"name": "Phone", "duty": "scanner"})).await;
+    let order = show.book(&show.hold(&[0, 1, 2, 3]).await, "card_ok").await.json();
+    let tickets = &order["tickets"];
+    let transfer = format!("/v1/tickets/{}/transfer", expect_str(&tickets[2]["id"]));
+    let buyer = [("x-order-token", expect_str(&order["token"]))];
+    assert_eq!(
+        show.post(&transfer, &buyer, &json!({"email": "gus@example.com", "name": "Gus"})).await.status,
+        200
+    );
+    let verdict = scanner.post("checkins", json!({"code": tickets[0]["code"]})).await;
+    let run = |from: u8, to: u8| json!({"from": from, "to": to, "category": 0, "serial": 0});
+    assert_eq!(verdict["ticket"]["group"], json!([run(0, 1), run(3, 3)]));
+
+    let stranger = clerk.sell(office, show.performance, 1).await["tickets"][0].take();
+    for (shown, companion, result) in [
+        (&tickets[2], &tickets[1], "given_away"),
+        (&tickets[0], &tickets[2], "given_away"),
+        (&tickets[0], &stranger, "unknown"),
+        (&tickets[0], &tickets[1], "admitted"),
+        (&tickets[0], &tickets[1], "used"),
+    ] {
+        assert_eq!(
+            scanner.scan(json!({"code": shown["code"], "companion_id": companion["id"]})).await,
+            result
+        );
+    }
+    show.close().await;
+}
+
+#[tokio::test]
 async fn staff_undo_their_own_scans_and_the_organizer_any() {
     let (show, office, organizer, clerk) = set_up_box_office(Settings::default()).await;
     let booking = clerk.sell(office, show.performance, 1).await;

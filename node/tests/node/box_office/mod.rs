@@ -102,7 +102,7 @@ impl OfficeClient {
     }
 
     /// Adds a device to an office and redeems its setup code.
-    async fn set_up_device(&self, office: OfficeId, member: Value) -> Self {
+    pub(crate) async fn set_up_device(&self, office: OfficeId, member: Value) -> Self {
         let member = self.post(&format!("offices/{office}/members"), member).await;
         self.with_key(
             &self

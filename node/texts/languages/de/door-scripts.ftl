@@ -78,6 +78,17 @@ door-accessible-none = Keine verkauft oder reserviert.
 door-found-more = Es kann weitere geben. Geben Sie mehr vom Namen ein.
 door-let-in = Einlassen
 door-let-out = Auschecken
+door-let-all-in = Alle einlassen
+door-outside = { $count } Tickets
+door-group = { $count ->
+    [one] { $count } weiteres Ticket in dieser Buchung
+   *[other] { $count } weitere Tickets in dieser Buchung
+}
+door-group-result = { $admitted } von { $count } eingelassen
+door-ticket-number = Ticket { $number }
+door-found-offline = Offline lässt sich nur die Gästeliste durchsuchen.
+door-later = Späteres Zeitfenster
+door-later-advice = Eingelassen, aber das Ticket gilt für { $time }.
 
 door-settings = Einstellungen
 door-done = Fertig
@@ -138,6 +149,6 @@ door-verdict-undecided = Nicht geprüft
 door-verdict-no-signatures-words = Dieser Browser kann Tickets offline nicht prüfen. Aktualisieren Sie ihn oder nehmen Sie ein anderes Telefon.
 door-verdict-no-lists-words = Diesem Telefon fehlen die Listen einer Vorstellung. Bringen Sie es ins WLAN.
 door-verdict-no-dates-words = Wählen Sie zuerst in den Einstellungen eine Vorstellung.
-door-verdict-no-line-words = Suche und Einlass nach Namen brauchen eine Verbindung.
+door-verdict-no-line-words = Diese Liste erfordert eine Verbindung.
 door-verdict-shut-out-words = Dieses Telefon darf nicht mehr scannen.
 door-verdict-broken-words = Dieses Telefon kann keine Scans speichern. Schaffen Sie Platz, erlauben Sie Website-Daten und laden Sie neu.

@@ -78,6 +78,17 @@ door-accessible-none = None are sold or reserved.
 door-found-more = There may be more results. Type more of the name.
 door-let-in = Check in
 door-let-out = Check out
+door-let-all-in = Check in all
+door-outside = { $count } tickets
+door-group = { $count ->
+    [one] { $count } more ticket in this booking
+   *[other] { $count } more tickets in this booking
+}
+door-group-result = { $admitted } of { $count } checked in
+door-ticket-number = Ticket { $number }
+door-found-offline = Offline, only the guest list can be searched.
+door-later = Later time slot
+door-later-advice = Checked in, but the ticket is for { $time }.
 
 door-settings = Settings
 door-done = Done
@@ -138,6 +149,6 @@ door-verdict-undecided = Not checked
 door-verdict-no-signatures-words = This browser cannot check tickets while offline. Update it, or use another phone.
 door-verdict-no-lists-words = This phone is missing the ticket list for a performance. Connect to Wi-Fi to download it.
 door-verdict-no-dates-words = Choose a performance in the settings first.
-door-verdict-no-line-words = Finding and admitting guests by name requires a connection.
+door-verdict-no-line-words = This list requires a connection.
 door-verdict-shut-out-words = This phone is no longer authorized to scan.
 door-verdict-broken-words = This phone cannot save scans. Free some space, allow site data, and reload.

@@ -78,6 +78,17 @@ door-accessible-none = No hay ninguna vendida ni apartada.
 door-found-more = Puede haber más. Escriba el nombre más completo.
 door-let-in = Dar acceso
 door-let-out = Dar salida
+door-let-all-in = Dar acceso a todos
+door-outside = { $count } entradas
+door-group = { $count ->
+    [one] { $count } entrada más en esta reserva
+   *[other] { $count } entradas más en esta reserva
+}
+door-group-result = Han entrado { $admitted } de { $count }
+door-ticket-number = Entrada { $number }
+door-found-offline = Sin conexión, solo se puede buscar en la lista de invitados.
+door-later = Franja posterior
+door-later-advice = Acceso registrado, pero la entrada es para: { $time }.
 
 door-settings = Ajustes
 door-done = Listo
@@ -138,6 +149,6 @@ door-verdict-undecided = Sin comprobar
 door-verdict-no-signatures-words = Este navegador no puede comprobar entradas sin conexión. Actualícelo o use otro teléfono.
 door-verdict-no-lists-words = A este teléfono le faltan las listas de una función. Acérquelo al wifi.
 door-verdict-no-dates-words = Elija primero una función en los ajustes.
-door-verdict-no-line-words = Buscar y dar acceso por nombre requiere conexión.
+door-verdict-no-line-words = Esta lista requiere conexión.
 door-verdict-shut-out-words = Este teléfono ya no puede escanear.
 door-verdict-broken-words = Este teléfono no puede guardar escaneos. Libere espacio, permita los datos del sitio y recargue.

@@ -80,7 +80,7 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
         ("ReturnForm", json!({"booking_id": booking, "ticket_ids": {"items": ticket}, "reason": text})),
         (
             "ScanForm",
-            json!({"ticket_id": ticket, "gate": name_or_none, "performance_ids": {"items": performance}}),
+            json!({"ticket_id": ticket, "companion_id": ticket, "gate": name_or_none, "performance_ids": {"items": performance}}),
         ),
         ("UndoScanForm", json!({"ticket_id": ticket})),
         ("ScanBatch", json!({"scans": {"maxItems": BATCH_SCANS_MAX}})),
