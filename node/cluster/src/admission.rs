@@ -210,6 +210,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::Statements(_)
             | ExtendedQuery::HasVenue(_)
             | ExtendedQuery::SalesReport(_)
+            | ExtendedQuery::Attendance(_)
             | ExtendedQuery::CampaignReport(_)
             | ExtendedQuery::SeasonSales(_)
             | ExtendedQuery::OrderCampaigns(_)

@@ -192,6 +192,7 @@ routes! {
     GET    "/v1/performances/{id}/door/names"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("performances.door.names.view") => DOOR_NAMES;
     GET    "/v1/performances/{id}/door/count"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_COUNT;
     GET    "/v1/performances/{id}/door/objections"                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_OBJECTIONS;
+    POST   "/v1/performances/{id}/door/undo"                      Id       Staff(EditOrders)           Usual Small Api  4 Never  NoStore Change("performances.door.undo.create") needs ServeBuyers => DOOR_UNDO;
     GET    "/v1/offices/{id}/door/counts"                         Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_DOOR_COUNTS;
     GET    "/v1/offices/{id}/door/manifests"                      Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_DOOR_MANIFESTS;
     GET    "/v1/offices/{id}/door/names"                          Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("performances.door.names.view") => OFFICE_DOOR_NAMES;
@@ -416,6 +417,7 @@ routes! {
 
     // Sales analytics.
     GET    "/v1/analytics"                                        Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ANALYTICS;
+    GET    "/v1/analytics/attendance"                             Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off => ANALYTICS_ATTENDANCE;
     // The accounting journal.
     GET    "/v1/accounting/journal"                               Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ACCOUNTING_JOURNAL;
     GET    "/v1/accounting/settlement"                            Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ACCOUNTING_SETTLEMENT;
@@ -456,6 +458,8 @@ routes! {
     POST   "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.create") needs Prepare => PERFORMANCE_KILLS_POST;
     DELETE "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.delete") needs Prepare => PERFORMANCE_KILLS_DELETE;
     POST   "/v1/performances/{id}/comps"                          Id       Organizer(EditOrders)       Usual Small Api  1 Never  NoStore Change("performances.comps.create") needs ServeBuyers => PERFORMANCE_COMPS;
+    GET    "/v1/performances/{id}/guests"                         Id       Organizer(ViewOrders)       Usual Small Api  4 Never  NoStore Read("performances.guests.view") => PERFORMANCE_GUESTS;
+    POST   "/v1/performances/{id}/guests"                         Id       Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("performances.guests.create") needs ServeBuyers => PERFORMANCE_GUESTS_POST;
     POST   "/v1/gift-cards"                                       Anywhere Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("gift-cards.create") => GIFT_CARDS_POST;
     GET    "/v1/gift-cards/{id}"                                  Anywhere Organizer(ViewOrders)       Usual Small Api  1 Never  NoStore Read("gift-cards.view") => GIFT_CARD;
     POST   "/v1/gift-cards/{id}/changes"                          Anywhere Organizer(Refund)           Usual Small Api  1 Never  NoStore Change("gift-cards.update") needs Refund => GIFT_CARD_CHANGES;
@@ -622,6 +626,9 @@ routes! {
     GET    "/organizer/performances/{id}/kills"                   Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_KILLS;
     GET    "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("performances.comps.view") => ORGANIZER_COMPS;
     POST   "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("performances.comps.submit") needs ServeBuyers => ORGANIZER_COMPS_POST;
+    GET    "/organizer/performances/{id}/guests"                  Id       Organizer(ViewOrders)       Usual Small Page 4 Never  NoStore Read("performances.guests.view") => ORGANIZER_GUESTS;
+    POST   "/organizer/performances/{id}/guests"                  Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("performances.guests.submit") needs ServeBuyers => ORGANIZER_GUESTS_POST;
+    POST   "/organizer/performances/{id}/guest-removal"           Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("performances.guest-removal.submit") needs ServeBuyers => ORGANIZER_GUEST_REMOVAL;
     GET    "/organizer"                                           Anywhere Organizer(View)             Usual Small Page 1 Never  NoStore Off    => ORGANIZER;
     GET    "/organizer/search"                                    Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.view") => ORGANIZER_SEARCH;
     POST   "/organizer/search"                                    Anywhere Organizer(Refund)           Usual Small Page 1 Never  NoStore Change("gift-cards.search") needs Refund => ORGANIZER_SEARCH_POST;
@@ -720,6 +727,7 @@ routes! {
     POST   "/organizer/performances/{id}/cancellation"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.cancellation.submit") needs Prepare => ORGANIZER_PERFORMANCE_CANCELLATION_POST;
     GET    "/organizer/performances/{id}/reschedule"              Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_PERFORMANCE_RESCHEDULE;
     POST   "/organizer/performances/{id}/reschedule"              Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.reschedule.submit") needs Prepare => ORGANIZER_PERFORMANCE_RESCHEDULE_POST;
+    POST   "/organizer/performances/{id}/scan-undo"               Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("performances.scan-undo.submit") needs ServeBuyers => ORGANIZER_PERFORMANCE_SCAN_UNDO;
     GET    "/organizer/performances/{id}/waiting-room"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_WAITING_ROOM;
     POST   "/organizer/performances/{id}/waiting-room"            Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.waiting-room.submit") needs SetUp => ORGANIZER_WAITING_ROOM_POST;
     GET    "/organizer/performances/{id}/announcements"           Session  Organizer(ContactCustomers) Usual Small Page 1 Never  NoStore Off    +OwnData => ORGANIZER_ANNOUNCEMENTS;

@@ -11,6 +11,7 @@ use std::time::Duration;
 use crate::messaging::quotas;
 use marquee_config::VisitorQuotas;
 use marquee_ledger::command::PaymentChoice;
+use marquee_ledger::guest_list::Guest;
 use marquee_ledger::order::{BANK_TRANSFER_GATEWAY, Buyer};
 use marquee_ledger::{AccountId, OrganizationId, PerformanceId, RequestKey, TicketId, person};
 use marquee_state::accounts::{Account, Claims, EmailAddress};
@@ -237,6 +238,30 @@ impl<'a> Quotas<'a> {
         all
     }
 
+    /// Returns the quotas for adding guests to a guest list: those of comps for each guest with an e-mail address.
+    pub(crate) async fn for_guests(
+        node: &'a dyn NodeServices,
+        issuer: AccountId,
+        guests: &[Guest],
+    ) -> Result<Self, Problem> {
+        let mut all = Self::none(node);
+        for guest in guests.iter().filter(|guest| !guest.person.email.is_empty()) {
+            for added in Self::for_comps(node, issuer, &guest.person).await.charges {
+                let Some(known) = all.charges.iter_mut().find(|known| known.0.subject == added.0.subject)
+                else {
+                    all.charges.push(added);
+                    continue;
+                };
+                known.0.amount += added.0.amount;
+                // A counter at zero would accept any amount.
+                if known.0.amount > known.0.max {
+                    return Err(quota_problem(*known));
+                }
+            }
+        }
+        Ok(all)
+    }
+
     /// Returns the quotas for e-mailing the payment link of a phone order.
     pub(crate) fn for_payment_link(node: &'a dyn NodeServices, venue: u32, to: &EmailAddress) -> Self {
         let mut all = Self::none(node);
@@ -366,14 +391,9 @@ impl<'a> Quotas<'a> {
         match quotas::count(self.node.replica(), action, self.plain_charges()).await {
             Ok(is_new) => Ok(is_new.then_some(action)),
             Err(exceeded) => {
-                let (charge, name, kind) =
+                let quota =
                     *self.charges.get(exceeded.index).ok_or_else(|| Problem::unexpected(&exceeded))?;
-                tracing::info!(quota = name, max = charge.max, "request rejected: a quota is used up");
-                Err(Problem::new(kind)
-                    .detail(format!("the quota {name} allows at most {}", charge.max))
-                    .with_extension("limit", name)
-                    .with_extension("max", charge.max)
-                    .retry_after(exceeded.wait))
+                Err(quota_problem(quota).retry_after(exceeded.wait))
             }
         }
     }
@@ -417,6 +437,14 @@ impl<'a> Quotas<'a> {
         hasher.update(name.as_bytes()).update(&[0]).update(subject).finalize_xof().fill(&mut hash);
         u128::from_be_bytes(hash)
     }
+}
+
+fn quota_problem((charge, name, kind): (QuotaCharge, &'static str, &'static ProblemKind)) -> Problem {
+    tracing::info!(quota = name, max = charge.max, "request rejected: a quota is used up");
+    Problem::new(kind)
+        .detail(format!("the quota {name} allows at most {}", charge.max))
+        .with_extension("limit", name)
+        .with_extension("max", charge.max)
 }
 
 fn settings(node: &dyn NodeServices) -> VisitorQuotas {

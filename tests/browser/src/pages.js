@@ -112,6 +112,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-event-terms", path: ({ event }) => `/organizer/events/${event}/terms` },
   { name: "organizer-promo-codes", path: ({ event }) => `/organizer/events/${event}/promo-codes` },
   { name: "organizer-comps", path: ({ performance }) => `/organizer/performances/${performance}/comps` },
+  { name: "organizer-guests", path: ({ performance }) => `/organizer/performances/${performance}/guests` },
   { name: "organizer-waitlist", path: ({ performance }) => `/organizer/performances/${performance}/waitlist` },
   { name: "organizer-documents", path: ({ venue }) => `/organizer/venues/${venue}/documents` },
   { name: "organizer-kills", path: ({ performance }) => `/organizer/performances/${performance}/kills`, ready: "[data-testid=kills][data-ready=true]" },

@@ -90,6 +90,7 @@ extended_queries! {
     Inventory(super::sales::InventoryQuery),
     Stock(super::sales::StockQuery),
     SalesReport(super::totals::IndexedSalesReport),
+    Attendance(super::attendance::IndexedAttendance),
     CampaignReport(super::campaigns::IndexedCampaignReport),
     OrderCampaigns(super::campaigns::OrderCampaignsQuery),
     EventRevenue(super::totals::IndexedEventRevenue),

@@ -8,6 +8,7 @@
 
 pub mod accounting;
 pub mod accounts;
+pub mod attendance;
 pub mod audit;
 pub mod books;
 pub mod branches;

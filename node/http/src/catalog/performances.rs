@@ -726,7 +726,8 @@ async fn cancel_performance(
 /// Reschedule a performance
 ///
 /// Tickets stay valid, and a later start extends their cancellation deadline. If the door time or the end of
-/// sales is omitted, it moves by the same amount as the start.
+/// sales is omitted, it moves by the same amount as the start. Scanned tickets stay used, unless you undo the
+/// performance's scans.
 #[utoipa::path(
     post, operation_id = "reschedule", path = routes::PERFORMANCE_RESCHEDULE.path, tag = "organizing", request_body = TimesForm,
     params(TimesQuery, ("id" = String, Path, description = "The performance's id")),

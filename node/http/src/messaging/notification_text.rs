@@ -133,7 +133,8 @@ pub fn render_notification(app: &App, texts: Texts, noted: &NotificationContent)
                 | OrderNotice::Ticket { what: TicketNotice::Moved { from_ms }, .. } => {
                     let moved = showing.iter().map(|showing| {
                         let before = texts.format_time(*from_ms, &showing.zone, app.now_ms()).text;
-                        NotificationLine::from(texts.with("letter-moved-words", "before", before))
+                        let moved = texts.with("letter-moved-words", "before", before);
+                        NotificationLine::from(format!("{moved} {}", texts.t("notification-moved-valid")))
                     });
                     place().into_iter().chain(moved).collect()
                 }

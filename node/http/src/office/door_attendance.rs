@@ -1,11 +1,13 @@
-//! A performance's attendance and scan conflicts.
+//! A performance's attendance and scan conflicts, and undoing its scans.
 
 use axum::extract::State;
+use jiff::Timestamp;
 use marquee_ledger::office::door::{GatePassage, UndoneScan};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, PerformanceId, Refusal};
-use marquee_services::office::read_ledger;
-use serde::Serialize;
+use marquee_services::RequestContext;
+use marquee_services::office::{read_ledger, scan_reset};
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::checkins::{AttendanceBody, ScannedTicket, denial_name};
@@ -13,7 +15,7 @@ use super::door_manifest::run_blocking_read;
 use super::fields::RequestLanguage;
 use super::staff::{StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Id, PagedList};
+use crate::extract::{Id, Json, PagedList};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
@@ -22,6 +24,7 @@ pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::DOOR_COUNT, routes!(read_attendance))
         .api_route(&routes::DOOR_OBJECTIONS, routes!(list_scan_conflicts))
+        .api_route(&routes::DOOR_UNDO, routes!(undo_scans))
 }
 
 /// Attendance counts and the number of tickets sold.
@@ -78,6 +81,46 @@ impl GateScan {
             undone_by: undone.map(|undone| undone.by.clone()),
         }
     }
+}
+
+/// The scans to undo.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct ScanResetForm {
+    /// Only scans from before this time are undone. It is optional after a rescheduling, until the performance ends. The
+    /// default is the time of the rescheduling, or 12 hours before the new start if that is later.
+    #[schema(value_type = Option<String>, format = DateTime)]
+    before: Option<Timestamp>,
+}
+
+/// The result of undoing a performance's scans.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ScanReset)]
+struct ScanResetBody {
+    /// Number of tickets whose scans were undone.
+    undone: usize,
+    /// Number of tickets that keep such a scan, because they were scanned out later or have too many undone scans.
+    kept: usize,
+}
+
+/// Undo a performance's scans
+///
+/// For a performance that is postponed after its doors opened. The tickets admit again, and their buyers can cancel them.
+/// Repeat the request after offline scanners have uploaded their scans. For members of the venue's organization.
+#[utoipa::path(
+    post, operation_id = "undo_door_scans", path = routes::DOOR_UNDO.path, tag = "box office",
+    params(("id" = String, Path, description = "The performance's id")),
+    request_body = ScanResetForm,
+    responses((status = 200, description = "The numbers of tickets", body = ScanResetBody)),
+)]
+async fn undo_scans(
+    Id(id): Id<PerformanceId>,
+    context: RequestContext,
+    Json(form): Json<ScanResetForm>,
+) -> Result<axum::Json<ScanResetBody>, Problem> {
+    let before_ms = form.before.map(|before| u64::try_from(before.as_millisecond()).unwrap_or(0));
+    let reset = scan_reset::undo_scans_before(&context, id, before_ms).await?;
+    Ok(axum::Json(ScanResetBody { undone: reset.undone, kept: reset.kept }))
 }
 
 /// Get a performance's attendance

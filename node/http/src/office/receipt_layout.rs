@@ -1,7 +1,7 @@
 //! The printed content of till receipts.
 
 use marquee_ledger::office::payments::{PaymentTotals, SPLIT_METHOD};
-use marquee_ledger::office::till::{Receipt, ReceiptEvent, Session};
+use marquee_ledger::office::till::{Receipt, ReceiptEvent, Session, Tender};
 use marquee_ledger::quote::Payout;
 use marquee_ledger::{AccountId, Currency, TillId};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
@@ -131,6 +131,7 @@ fn layout_receipt(
             .chain(body.sold.iter().map(|part| (1, part)))
             .collect(),
     };
+    let is_comp = matches!(receipt.event, ReceiptEvent::Traded { tender: Tender::Free { .. }, .. });
     for (sign, traded) in parts {
         if let Some(showing) = app.selling.performance_details_or_draft(traded.performance_id)
             && !showing.is_undated()
@@ -141,7 +142,7 @@ fn layout_receipt(
             ));
         }
         lines.push(pair("printed-booking", traded.booking_number.clone()));
-        lines.extend(item_lines(traded, sign, receipt.currency, texts));
+        lines.extend(item_lines(traded, sign, is_comp, receipt.currency, texts));
         lines.extend(difference_line(app, till, traded)?.map(|(key, amount)| pair(key, money(amount))));
         lines.extend((traded.used > 0).then(|| pair("slip-used", traded.used.to_string())));
         lines.extend(tax_lines(&traded.tax, sign, receipt.currency, texts));
@@ -219,7 +220,13 @@ fn payment_lines(
 }
 
 /// Lists the order lines with their discounts, or only the tickets if the order has no lines. `sign` is -1 for a return.
-fn item_lines(traded: &ReceiptLinesBody, sign: i64, currency: Currency, texts: Texts) -> Vec<PrintoutLine> {
+fn item_lines(
+    traded: &ReceiptLinesBody,
+    sign: i64,
+    is_comp: bool,
+    currency: Currency,
+    texts: Texts,
+) -> Vec<PrintoutLine> {
     let pair = |label: String, amount: i64| PrintoutLine::Pair(label, texts.money(sign * amount, currency));
     let seat_label = |seat: &OfficeSeat| {
         if seat.kind.is_empty() { seat.place.clone() } else { format!("{} ({})", seat.place, seat.kind) }
@@ -237,7 +244,8 @@ fn item_lines(traded: &ReceiptLinesBody, sign: i64, currency: Currency, texts: T
         };
         lines.push(pair(label, item.list_price));
         if item.discount != 0 {
-            let name = if seat.is_some() { item.name.as_str() } else { "" };
+            // A comp can be named after a price tier, which is not the reason for its discount.
+            let name = if seat.is_some() && !is_comp { item.name.as_str() } else { "" };
             lines.push(pair(
                 format!("{} {name}", texts.t("slip-discount")).trim_end().to_owned(),
                 -item.discount,

@@ -1,26 +1,31 @@
 //! Sales analytics for organizers.
 
+use std::fmt::Display;
+use std::str::FromStr;
 use std::time::Duration;
 
 use axum::extract::State;
+use jiff::civil::Date;
 use marquee_cluster::queries::campaigns::{CampaignReport, CampaignReportQuery};
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::queries::totals::SalesReportQuery;
 use marquee_cluster::reports::sales::DayRange;
 use marquee_ledger::sales_totals::{Day, DaySales};
-use marquee_ledger::{Currency, EventId};
+use marquee_ledger::{Currency, EventId, PerformanceId};
 use marquee_services::report_params::parse_date_param;
 use marquee_services::selling::reports::analysis::{
     SalesAnalysis, add_daily_sales, date_to_day, day_to_date,
 };
+use marquee_services::selling::reports::attendance::attendance_report;
 pub use marquee_services::selling::reports::scope::OrganizerScope;
 use marquee_services::selling::reports::scope::{latest_performances, reported_selection};
 use marquee_services::{RequestContext, kinds};
-use marquee_state::organizations::OrganizationId;
+use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::sales_index::views::campaigns::{CampaignRow, CampaignSubject};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::api::timestamps::format_timestamp;
 use crate::catalog::venues::{invalid_param, non_empty_param};
 use crate::extract::{Access, Query};
 use crate::problem::Problem;
@@ -29,7 +34,9 @@ use crate::routing::erased_handler::routes;
 use crate::{App, routes};
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::ANALYTICS, routes!(read_analytics))
+    Routes::new(app)
+        .api_route(&routes::ANALYTICS, routes!(read_analytics))
+        .api_route(&routes::ANALYTICS_ATTENDANCE, routes!(read_attendance_report))
 }
 
 /// Sales figures. Amounts are in minor units, such as cents; days are in the venue's time zone.
@@ -174,6 +181,54 @@ struct AnalyticsQuery {
     organizer: Option<String>,
 }
 
+/// Attendance by performance.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = AttendanceReport)]
+struct AttendanceReportBody {
+    /// At most 20,000 performances.
+    performances: Vec<PerformanceAttendanceBody>,
+    /// Whether earlier performances were left out. Request a shorter period.
+    is_truncated: bool,
+    /// Whether performances are missing, because their venue is unreachable.
+    is_partial: bool,
+}
+
+/// The attendance of one performance.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ReportedAttendance)]
+struct PerformanceAttendanceBody {
+    /// The performance's id.
+    id: String,
+    /// The event's id.
+    event_id: String,
+    /// Title of the event.
+    title: String,
+    /// Start of the performance.
+    starts_at: String,
+    /// Number of valid tickets.
+    tickets: u32,
+    /// Number of tickets that were checked in, even if they were canceled since.
+    admitted: u32,
+    /// Number of valid tickets that were not checked in. Null before the end, and if no ticket was scanned.
+    no_shows: Option<u32>,
+}
+
+/// Filters for the attendance.
+#[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct AttendanceQuery {
+    /// Only this event.
+    event: Option<String>,
+    /// Only this performance, regardless of the event and the period.
+    performance: Option<String>,
+    /// First day, such as `2026-12-01`.
+    from: Option<String>,
+    /// Last day, inclusive.
+    to: Option<String>,
+    /// For operators: only the events of this account. Defaults to all organizers.
+    organizer: Option<String>,
+}
+
 /// Get sales analytics
 ///
 /// For organizers, covering their own events. Returns totals by currency, day, event, ticket type and campaign,
@@ -189,16 +244,10 @@ async fn read_analytics(
     Access(grant): Access,
     Query(query): Query<AnalyticsQuery>,
 ) -> Result<axum::Json<AnalyticsBody>, Problem> {
-    let parse = |id: &str| id.parse().or_else(|_other_kind| id.parse().map(OrganizationId::from_owner));
-    let named = non_empty_param(&query.organizer).map(parse).transpose();
-    let named = named.map_err(|wrong| invalid_param("organizer", &format!("{wrong}")))?;
-    let event = non_empty_param(&query.event).map(str::parse::<EventId>).transpose();
-    let event = event.map_err(|wrong| invalid_param("event", &format!("{wrong}")))?;
+    let named = parse_organizer(query.organizer.as_deref())?;
+    let event = parse_id::<EventId>("event", query.event.as_deref())?;
     let (from, to) = (parse_date_param("from", &query.from)?, parse_date_param("to", &query.to)?);
-    let period = DayRange { from: from.map_or(0, date_to_day), until: to.map_or(Day::MAX, date_to_day) };
-    if period.from > period.until {
-        return Err(invalid_param("to", "the last day is before the first day"));
-    }
+    let period = day_range(from, to)?;
     let currency =
         non_empty_param(&query.currency).map(|code| code.to_uppercase().parse::<Currency>()).transpose();
     let currency = currency.map_err(|wrong| invalid_param("currency", &format!("{wrong}")))?;
@@ -231,6 +280,67 @@ async fn read_analytics(
         is_partial: analysis.total.uncounted > 0 || !gaps.is_empty(),
         campaigns_truncated: campaigns.is_truncated,
     }))
+}
+
+/// Get attendance and no-shows
+///
+/// Lists the performances that start in the period and have started or admitted somebody, latest first. Canceled
+/// performances are left out.
+#[utoipa::path(
+    get, path = routes::ANALYTICS_ATTENDANCE.path, tag = "organizing", params(AttendanceQuery),
+    responses((status = 200, description = "The attendance", body = AttendanceReportBody)),
+)]
+async fn read_attendance_report(
+    context: RequestContext,
+    Access(grant): Access,
+    Query(query): Query<AttendanceQuery>,
+) -> Result<axum::Json<AttendanceReportBody>, Problem> {
+    let named = parse_organizer(query.organizer.as_deref())?;
+    let mut event = parse_id::<EventId>("event", query.event.as_deref())?;
+    let mut subject = event.map_or(CampaignSubject::All, CampaignSubject::Event);
+    if let Some(id) = parse_id::<PerformanceId>("performance", query.performance.as_deref())? {
+        let known =
+            context.selling().performance_or_draft(id).ok_or_else(|| Problem::not_found("performance"))?;
+        context.authorize(Permission::ViewSales, Resource::Performance(id))?;
+        event = Some(known.event);
+        subject = CampaignSubject::Performance(id);
+    }
+    let period = day_range(parse_date_param("from", &query.from)?, parse_date_param("to", &query.to)?)?;
+    let selection = reported_selection(&context, grant.organization, named, event)?;
+    let report = attendance_report(context.replica(), &selection, subject, period, usize::MAX).await;
+    let performances = report.rows.into_iter().map(|row| PerformanceAttendanceBody {
+        id: row.performance.id.to_string(),
+        event_id: row.performance.event.to_string(),
+        title: row.title,
+        starts_at: format_timestamp(row.performance.schedule.starts_at_ms),
+        tickets: row.tickets,
+        admitted: row.admitted,
+        no_shows: row.no_shows,
+    });
+    Ok(axum::Json(AttendanceReportBody {
+        performances: performances.collect(),
+        is_truncated: report.is_truncated,
+        is_partial: !report.gaps.is_empty(),
+    }))
+}
+
+fn parse_id<T: FromStr<Err: Display>>(name: &str, text: Option<&str>) -> Result<Option<T>, Problem> {
+    let id = text.map(str::trim).filter(|text| !text.is_empty()).map(str::parse::<T>).transpose();
+    id.map_err(|wrong| invalid_param(name, &wrong.to_string()))
+}
+
+/// Accepts the id of an organization or of its owner.
+fn parse_organizer(text: Option<&str>) -> Result<Option<OrganizationId>, Problem> {
+    parse_id::<OrganizationId>("organizer", text)
+        .or_else(|_other_kind| Ok(parse_id("organizer", text)?.map(OrganizationId::from_owner)))
+}
+
+fn day_range(from: Option<Date>, to: Option<Date>) -> Result<DayRange, Problem> {
+    let period = DayRange { from: from.map_or(0, date_to_day), until: to.map_or(Day::MAX, date_to_day) };
+    if period.from > period.until {
+        return Err(invalid_param("to", "the last day is before the first day"));
+    }
+    Ok(period)
 }
 
 fn count_performances_in_gaps(

@@ -12,7 +12,7 @@ use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::Failure;
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::{App, Problem, kinds, selling::guest_tokens};
-use marquee_ledger::change::OrderNotice;
+use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::{BookingNumber, ConversationId, Money, Order, OrderId, PerformanceId, RequestKey};
 use marquee_mail::{Attachment, Email};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
@@ -335,6 +335,22 @@ impl MessageComposer {
             Err(Failure::TooNew { .. }) => Ok(None),
             answer => Ok(answer?.pop().flatten()),
         }
+    }
+
+    /// For the notice of a rescheduling, returns the indices of the order's valid tickets that were scanned.
+    pub(crate) async fn scanned_tickets(
+        &self,
+        order: &Order,
+        notice: OrderNotice,
+    ) -> Result<Vec<usize>, Problem> {
+        if !matches!(
+            notice,
+            OrderNotice::Moved { .. } | OrderNotice::Ticket { what: TicketNotice::Moved { .. }, .. }
+        ) {
+            return Ok(Vec::new());
+        }
+        let used = self.fetch_records(order.id).await?.map(|records| records.used).unwrap_or_default();
+        Ok(order.valid_ticket_indices().into_iter().filter(|index| used.contains(index)).collect())
     }
 
     pub(crate) fn booking_url(&self, order: &Order) -> String {

@@ -39,6 +39,8 @@ pub(crate) struct OrderEmailContext<'s> {
     pub(crate) about: &'s PurchaseDetails,
     /// The seller's account, for a request to pay by bank transfer.
     pub(crate) bank: Option<&'s BankDetails>,
+    /// For a rescheduling, the indices of the recipient's valid tickets that were scanned.
+    pub(crate) scanned: &'s [usize],
 }
 
 impl OrderEmailContext<'_> {
@@ -122,7 +124,14 @@ impl OrderEmailContext<'_> {
         let is_blocked = self.about.items.iter().any(|item| has_blocked_tickets(&item.order));
         let unless_blocked = |key: &str| translate(if is_blocked { "letter-blocked-words" } else { key });
         let moved = |from_ms: u64| {
-            let moved = texts.with("letter-moved-words", "before", when(from_ms).text);
+            // Staff may still undo the scans, so the text must be true either way.
+            let validity = translate(if self.scanned.is_empty() {
+                "letter-moved-valid"
+            } else {
+                "letter-moved-scanned"
+            });
+            let moved =
+                format!("{} {validity}", texts.with("letter-moved-words", "before", when(from_ms).text));
             let starts =
                 format_start(texts, showing.performance.schedule.starts_at_ms, &showing.zone, 0).text;
             [texts.with("confirmation-new-time", "when", starts), moved]
@@ -169,7 +178,9 @@ impl OrderEmailContext<'_> {
             }
             OrderNotice::Reissued => vec![unless_blocked("letter-reissued-words")],
             OrderNotice::Moved { from_ms } => {
-                moved(from_ms).chain([format_order_refund_terms(texts, order, when, now_ms)]).collect()
+                let has_unused = order.valid_tickets().any(|(index, _ticket)| !self.scanned.contains(&index));
+                let terms = has_unused.then(|| format_order_refund_terms(texts, order, when, now_ms));
+                moved(from_ms).chain(terms).collect()
             }
             OrderNotice::VenueChanged(change)
             | OrderNotice::Ticket { what: TicketNotice::VenueChanged(change), .. } => {

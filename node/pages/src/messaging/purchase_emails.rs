@@ -70,7 +70,9 @@ impl MessageComposer {
         }
 
         let bank = order.transfer_due().and_then(|_due| self.0.selling.bank_details(order.performance));
-        let context = OrderEmailContext { app: &self.0, texts, order, purchase, about, bank: bank.as_ref() };
+        let scanned = &self.scanned_tickets(order, notice).await?;
+        let context =
+            OrderEmailContext { app: &self.0, texts, order, purchase, about, bank: bank.as_ref(), scanned };
         let mut content = context.compose_notice(notice);
         if !self.state_refunds(texts, &loaded, &mut content).await? {
             return Ok(None);

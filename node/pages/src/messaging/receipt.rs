@@ -19,7 +19,7 @@ use crate::messaging::email_dates::format_item;
 use crate::messaging::emails::MessageComposer;
 use crate::messaging::purchase_emails::main_order;
 use crate::selling::booking::describe_payment;
-use crate::selling::order_summary::{OrderSummary, SummaryRow};
+use crate::selling::order_summary::{OrderSummary, SummaryRow, shown_lines};
 use crate::selling::performance_text::merge_terms;
 
 /// The displayed widths of a portrait and of a landscape image, in CSS pixels.
@@ -169,11 +169,12 @@ impl EmailArtwork {
 /// Returns a row for each ticket type and price, before discounts.
 fn ticket_rows(texts: Texts, item: &PurchaseItem, hall: &HallMap) -> Vec<SummaryRow> {
     let order = &item.order;
+    let lines = shown_lines(order);
     let mut counts: BTreeMap<(Reverse<i64>, String), i64> = BTreeMap::new();
     for (index, ticket) in order.tickets.iter().enumerate() {
-        let mut lines = order.lines().iter();
-        let line =
-            lines.find(|line| matches!(line.kind, LineKind::Ticket(_)) && line.ticket() == Some(index));
+        let line = lines
+            .iter()
+            .find(|line| matches!(line.kind, LineKind::Ticket(_)) && line.ticket() == Some(index));
         let price = ticket.place.price + line.map_or(0, |line| line.discount);
         let labels = format_line_item(texts, hall, &item.performance.performance.sale, &ticket.place);
         let is_area = matches!(ticket.place.place, SeatOrArea::Area(_));

@@ -56,6 +56,9 @@ impl MessageComposer {
         let hall = self.0.selling.seat_map(&showing.performance)?;
         let notice = OrderNotice::Ticket { ticket: index, what };
         self.require_venue_change(showing, notice, message.written_ms)?;
+        let mut scanned = self.scanned_tickets(&order, notice).await?;
+        scanned
+            .retain(|index| order.tickets.get(*index).is_some_and(|held| has_email(order.holder(held), to)));
         let context = OrderEmailContext {
             app: &self.0,
             texts,
@@ -63,6 +66,7 @@ impl MessageComposer {
             purchase: &view,
             about: &view,
             bank: None,
+            scanned: &scanned,
         };
         let mut words = context.compose_notice(notice);
         words.branding = Some(EmailBranding::for_seller(&self.0, texts, showing, Some(&order)));

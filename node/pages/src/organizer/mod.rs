@@ -65,8 +65,8 @@ use self::orders::{
 pub(crate) use self::overview::lookup_hits::LookupHits;
 use self::overview::{dashboard, search, setup};
 use self::performances::{
-    announcement_page, calendar, cancellation, comps, live_sales, performance_form, performance_series,
-    rescheduling, waiting_room, waitlist,
+    announcement_page, calendar, cancellation, comps, earlier_scans, guest_list, live_sales,
+    performance_form, performance_series, rescheduling, waiting_room, waitlist,
 };
 use self::prices::{price_lists, promo_codes, sales_rules, shared_terms};
 use self::reports::{analytics, csv_exports, distributor_report, venue_reports};
@@ -100,6 +100,9 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_CARD_PRODUCT_DELETION, gift_card_products::submit_deletion)
         .route(&routes::ORGANIZER_COMPS, comps::show_comp_form)
         .route(&routes::ORGANIZER_COMPS_POST, comps::submit_comps)
+        .route(&routes::ORGANIZER_GUESTS, guest_list::show_guest_list)
+        .route(&routes::ORGANIZER_GUESTS_POST, guest_list::submit_guests)
+        .route(&routes::ORGANIZER_GUEST_REMOVAL, guest_list::remove_guest)
         .route(&routes::ORGANIZER_DISTRIBUTOR, distributor_report::show_report)
         .route(&routes::ORGANIZER_DISTRIBUTOR_CSV, distributor_report::export_report)
         .route(&routes::ORGANIZER_DISTRIBUTOR_XLSX, distributor_report::export_report)
@@ -203,6 +206,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_PERFORMANCE_CANCELLATION_POST, cancellation::cancel_performance)
         .route(&routes::ORGANIZER_PERFORMANCE_RESCHEDULE, rescheduling::show_reschedule_form)
         .route(&routes::ORGANIZER_PERFORMANCE_RESCHEDULE_POST, rescheduling::reschedule_performance)
+        .route(&routes::ORGANIZER_PERFORMANCE_SCAN_UNDO, earlier_scans::undo_earlier_scans)
         .route(&routes::ORGANIZER_WAITING_ROOM, waiting_room::show_room)
         .route(&routes::ORGANIZER_WAITING_ROOM_POST, waiting_room::change_room)
         .route(&routes::ORGANIZER_WAITLIST, waitlist::show_waitlist)

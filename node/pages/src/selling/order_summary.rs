@@ -35,7 +35,7 @@ impl OrderSummary {
         currency: Currency,
         descriptions: &[TaxDescription],
     ) -> Self {
-        let lines: Vec<OrderLine> = orders.iter().flat_map(Order::lines).cloned().collect();
+        let lines: Vec<OrderLine> = orders.iter().flat_map(shown_lines).collect();
         Self::new(texts, &lines, orders.iter().map(|order| order.total).sum(), currency, descriptions)
             .with_cards(texts, orders.iter().any(|order| !order.kind().is_admission()))
     }
@@ -52,7 +52,7 @@ impl OrderSummary {
             let current = current.filter(|current| current.is_sold || purchase.is_line_refunded(index));
             current.map_or(0, |current| (line.amount() - current.open().gross()).max(0))
         };
-        Self::with_refunds(texts, order.lines(), order.total, order.currency, descriptions, &refunded)
+        Self::with_refunds(texts, &shown_lines(order), order.total, order.currency, descriptions, &refunded)
             .with_cards(texts, !order.kind().is_admission())
     }
 
@@ -160,6 +160,16 @@ pub(crate) fn format_percent(texts: Texts, percent: Percent) -> String {
     let plain = percent.to_string();
     let digits = plain.split_once('.').map_or(0, |(_whole, decimals)| decimals.len());
     texts.decimal(plain.parse().unwrap_or_default(), digits as u8)
+}
+
+/// Returns an order's lines as its buyer sees them: complimentary tickets cost nothing instead of being discounted.
+pub(crate) fn shown_lines(order: &Order) -> Vec<OrderLine> {
+    let mut lines = order.lines().to_vec();
+    for line in lines.iter_mut().filter(|_line| order.is_given_away()) {
+        line.list_price = line.amount();
+        line.discount = 0;
+    }
+    lines
 }
 
 fn add_by_name<'l>(sums: &mut Vec<(&'l str, i64)>, name: &'l str, amount: i64) {

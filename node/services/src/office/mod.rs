@@ -4,7 +4,7 @@
 //! - Counter: [`tills`], [`search`], [`reservations`] and [`phone_orders`]. A till's devices are its [`printer`], its card
 //!   [`terminal`] and a fiscal [`signer`].
 //! - Door: [`door`] verifies ticket codes, records scans and stores door rules and notes. [`old_barcodes`] finds
-//!   imported tickets.
+//!   imported tickets, and [`scan_reset`] undoes the scans of a postponed performance.
 //! - Branches: [`allotments`] has the requests of a venue and its branches, and [`branches`] synchronizes them.
 //!
 //! A function that takes a [`RequestContext`](crate::RequestContext) authorizes the request. For the others, the caller does.
@@ -23,6 +23,7 @@ pub mod phone_orders;
 pub mod printer;
 pub mod reports;
 pub mod reservations;
+pub mod scan_reset;
 pub mod search;
 pub mod signer;
 pub mod staff;

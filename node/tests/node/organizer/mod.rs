@@ -2,8 +2,10 @@
 
 mod access_control;
 mod analytics;
+mod attendance;
 mod bulk_edit;
 mod calendar;
+mod guest_list;
 mod help;
 mod incomplete_index;
 mod inherited_terms;

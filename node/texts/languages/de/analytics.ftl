@@ -5,7 +5,7 @@ sales-about = So verkaufen sich Ihre Veranstaltungen. Es gelten die Tage am Ort 
 sales-download = Als Tabelle herunterladen (CSV)
 sales-period = Zeitraum
 sales-days = { $count ->
-    [one] Letzter Tag
+    [one] Heute
    *[other] Letzte { $count } Tage
 }
 sales-always = Gesamt

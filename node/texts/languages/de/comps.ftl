@@ -1,7 +1,8 @@
 comps-title = Freikarten
 comps-badge = Freikarte
 comps-lead = Die Tickets werden kostenlos gebucht und dem Empfänger per E-Mail geschickt, auch vor dem Verkaufsstart.
-comps-tickets = Plätze
+comps-several = Für mehrere Gäste oder Gäste ohne E-Mail-Adresse:
+comps-only-area = Bereich
 comps-tickets-hint = Geben Sie eine Anzahl ein, um die besten freien Plätze zu erhalten, oder nennen Sie Reihe und Plätze.
 comps-place = Bereich
 comps-any-section = Beliebiger Bereich

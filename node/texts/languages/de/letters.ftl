@@ -69,7 +69,10 @@ letter-holder-cancelled-words = Dieses Ticket wurde storniert und gilt nicht meh
 letter-holder-free-canceled = Dieses Ticket wurde storniert und gilt nicht mehr.
 letter-moved = Neuer Termin: { $title }
 # $before: Datum und Uhrzeit.
-letter-moved-words = Geplant war { $before }. Ihre Tickets bleiben gültig.
+letter-moved-words = Geplant war { $before }.
+letter-moved-valid = Ihre Tickets bleiben gültig.
+letter-moved-scanned = Tickets, die am Einlass nicht gescannt wurden, bleiben gültig. Ein gescanntes Ticket gilt als benutzt und lässt sich nicht stornieren, solange der Veranstalter den Scan nicht zurücknimmt. Der Link unten zeigt, ob Ihre Tickets benutzt sind.
+notification-moved-valid = Unbenutzte Tickets bleiben gültig.
 letter-venue-changed = Änderung am Veranstaltungsort: { $title }
 letter-venue-address = Die Anschrift des Veranstaltungsorts lautet jetzt { $address }.
 letter-venue-time-zone = Die Zeitzone des Veranstaltungsorts wurde geändert. Auf Ihren bisherigen Tickets steht deshalb möglicherweise eine andere Uhrzeit. Beginn: { $when }

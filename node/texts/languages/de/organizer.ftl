@@ -282,7 +282,7 @@ org-coming = { $count ->
    *[other] Für { $count } Tickets wurde zugesagt.
 }
 org-told-cancelled = Der Termin ist abgesagt. Es wird nichts mehr verkauft.
-org-told-rescheduled = Der neue Termin gilt. Alle Tickets bleiben gültig.
+org-told-rescheduled = Der neue Termin gilt.
 org-cancelled-title = Dieser Termin wurde abgesagt
 org-cancelled-progress = Noch zu stornierende Bestellungen: { $orders }. Noch nicht gezahlte Erstattungen: { $refunds }.
 org-cancelled-all-refunded = Alle Bestellungen sind storniert, und keine Erstattung steht aus.

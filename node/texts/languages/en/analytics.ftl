@@ -5,7 +5,7 @@ sales-about = How your events are selling. Days follow each venue’s time zone.
 sales-download = Download CSV
 sales-period = Period
 sales-days = { $count ->
-    [one] Last day
+    [one] Today
    *[other] Last { $count } days
 }
 sales-always = All time

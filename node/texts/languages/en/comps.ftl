@@ -1,7 +1,8 @@
 comps-title = Complimentary tickets
 comps-badge = Comp
 comps-lead = The tickets are booked free of charge and e-mailed to the recipient, even before the sale starts.
-comps-tickets = Seats
+comps-several = For several guests, or for guests without an e-mail address:
+comps-only-area = Area
 comps-tickets-hint = Enter a number of tickets to get the best available seats, or name the row and seats.
 comps-place = Section or area
 comps-any-section = Any section

@@ -70,7 +70,10 @@ letter-holder-cancelled-words = This ticket was cancelled. It is no longer valid
 letter-holder-free-canceled = This ticket was canceled, and is no longer valid.
 letter-moved = New time: { $title }
 # $before: date and time.
-letter-moved-words = It was originally scheduled for { $before }. Your tickets stay valid.
+letter-moved-words = It was originally scheduled for { $before }.
+letter-moved-valid = Your tickets stay valid.
+letter-moved-scanned = Tickets that have not been scanned at the door stay valid. A scanned ticket counts as used, and cannot be canceled, unless the organizer undoes the scan. The link below shows whether your tickets are used.
+notification-moved-valid = Unused tickets stay valid.
 letter-venue-changed = Venue details changed: { $title }
 letter-venue-address = The venue’s address is now { $address }.
 letter-venue-time-zone = The venue’s time zone has changed, so your earlier tickets may show a different time. The performance starts: { $when }

@@ -282,7 +282,7 @@ org-coming = { $count ->
    *[other] Buyers have confirmed { $count } tickets.
 }
 org-told-cancelled = This performance is canceled and sales have stopped.
-org-told-rescheduled = The performance has been rescheduled. All tickets stay valid.
+org-told-rescheduled = The performance has been rescheduled.
 org-cancelled-title = This performance was canceled
 org-cancelled-progress = Orders left to cancel: { $orders }. Refunds not yet paid: { $refunds }.
 org-cancelled-all-refunded = All orders are canceled, and no refunds are outstanding.

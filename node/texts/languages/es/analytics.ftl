@@ -5,7 +5,7 @@ sales-about = Así se venden sus eventos. Los días siguen la zona horaria de ca
 sales-download = Descargar como tabla (CSV)
 sales-period = Periodo
 sales-days = { $count ->
-    [one] Último día
+    [one] Hoy
    *[other] Últimos { $count } días
 }
 sales-always = Todo

@@ -1,7 +1,8 @@
 comps-title = Invitaciones
 comps-badge = Invitación
 comps-lead = Las entradas se reservan gratis y se envían por correo electrónico al destinatario, incluso antes de que empiece la venta.
-comps-tickets = Asientos
+comps-several = Para varios invitados, o invitados sin correo electrónico:
+comps-only-area = Zona
 comps-tickets-hint = Indique un número de entradas para obtener los mejores asientos libres, o indique la fila y los asientos.
 comps-place = Sección o zona
 comps-any-section = Cualquier sección

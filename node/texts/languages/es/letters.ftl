@@ -69,7 +69,10 @@ letter-holder-cancelled-words = Esta entrada fue anulada. Ya no sirve para entra
 letter-holder-free-canceled = Esta entrada se ha cancelado y ya no es válida.
 letter-moved = Nueva fecha: { $title }
 # $before: fecha y hora.
-letter-moved-words = Estaba previsto para { $before }. Sus entradas siguen siendo válidas.
+letter-moved-words = Estaba previsto para { $before }.
+letter-moved-valid = Sus entradas siguen siendo válidas.
+letter-moved-scanned = Las entradas que no se han escaneado en la puerta siguen siendo válidas. Una entrada escaneada cuenta como usada y no se puede cancelar, salvo que el organizador deshaga el escaneo. El enlace de abajo muestra si sus entradas están usadas.
+notification-moved-valid = Las entradas sin usar siguen siendo válidas.
 letter-venue-changed = Cambios en el recinto: { $title }
 letter-venue-address = La dirección del recinto es ahora { $address }.
 letter-venue-time-zone = La zona horaria del recinto ha cambiado, por lo que sus entradas anteriores pueden indicar otra hora. La función empieza: { $when }

@@ -282,7 +282,7 @@ org-coming = { $count ->
    *[other] Se ha confirmado la asistencia para { $count } entradas.
 }
 org-told-cancelled = La función está cancelada. Ya no se vende nada.
-org-told-rescheduled = Tiene el nuevo horario. Todas las entradas siguen siendo válidas.
+org-told-rescheduled = Tiene el nuevo horario.
 org-cancelled-title = Esta función se canceló
 org-cancelled-progress = Pedidos por cancelar: { $orders }. Devoluciones aún sin pagar: { $refunds }.
 org-cancelled-all-refunded = Todos los pedidos están cancelados y no queda ninguna devolución pendiente.

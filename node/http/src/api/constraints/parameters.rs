@@ -70,6 +70,7 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "gate" => optional_line(NAME_CHARS_MAX),
         "package_id" => prefixed_id(PackageId::PREFIX),
         "event" => prefixed_id(EventId::PREFIX),
+        "performance" if is(&routes::ANALYTICS_ATTENDANCE) => prefixed_id(PerformanceId::PREFIX),
         "organizer" => prefixed_id(AccountId::PREFIX),
         "radius_km" if is_search => {
             json!({"type": "number", "exclusiveMinimum": 0, "maximum": SEARCH_KM_MAX})
@@ -91,7 +92,9 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "from" | "to" if path.starts_with("/v1/accounting/") => json!({"format": "date"}),
         "as_of" => json!({"format": "date"}),
         // Reports cover whole days.
-        "from" | "to" if is(&routes::ANALYTICS) || is(&routes::VENUE_REPORTS) => json!({"format": "date"}),
+        "from" | "to" if path.starts_with(routes::ANALYTICS.path) || is(&routes::VENUE_REPORTS) => {
+            json!({"format": "date"})
+        }
         "from" | "to" => json!({
             "type": null,
             "anyOf": [{"type": "string", "format": "date"}, {"type": "string", "format": "date-time"}],

@@ -323,6 +323,17 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
                 "reason": non_blank_line(bookings::REASON_CHARS_MAX),
             }),
         ),
+        (
+            "GuestListForm",
+            json!({
+                "guests": array_of(1..=marquee_ledger::guest_list::MAX_GUESTS, json!({})),
+                "reason": optional_line(bookings::REASON_CHARS_MAX),
+            }),
+        ),
+        (
+            "GuestForm",
+            json!({"name": non_blank_line(bookings::NAME_CHARS_MAX), "quantity": places(), "email": email_constraint()}),
+        ),
         ("InvoiceWriteOff", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
         ("BillingDocumentRequest", json!({"billing_address": optional_text(MAX_ANSWER_CHARS)})),
         ("Transfer", json!({"email": email_constraint(), "name": holder()})),

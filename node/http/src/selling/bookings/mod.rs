@@ -6,6 +6,7 @@ pub mod buyer_change;
 pub mod comps;
 mod consent;
 mod debts;
+mod guest_list;
 #[doc(hidden)]
 pub mod free {
     pub use crate::selling::compat::place_order;
@@ -68,6 +69,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::PURCHASES, routes!(baskets::book_basket))
         .api_route(&routes::EVENT_BOOKINGS, routes!(hold_and_book))
         .merge(comps::router(app))
+        .merge(guest_list::router(app))
         .api_route(&routes::MY_BOOKINGS, routes!(list_my_bookings))
         .api_route(&routes::BOOKING, routes!(read_booking))
         .api_route(&routes::BOOKING_PATCH, routes!(buyer_change::patch_buyer))

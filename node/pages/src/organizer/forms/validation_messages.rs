@@ -59,6 +59,8 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("must be a ticket type of the event", "promo-fault-type", &[]),
     ("the event already has the promo code *", "promo-fault-duplicate", &[]),
     ("an event can have at most * promo codes of this kind", "promo-fault-too-many", &["most"]),
+    ("add 1 to * guests at a time", "guests-fault-count", &["most"]),
+    ("add at most * tickets at a time", "guests-fault-tickets", &["most"]),
     ("must be an IBAN with correct check digits, *", "invoicing-fault-iban", &[]),
     ("must be a host name such as *", "host-fault-name", &[]),
     ("must be outside the platform's own domains", "host-fault-reserved", &[]),

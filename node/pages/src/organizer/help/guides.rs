@@ -43,6 +43,7 @@ const GUIDES: &[(&str, &str)] = &[
     ("/organizer/performances/{id}/announcements", "messages#announcements-to-ticket-holders"),
     ("/organizer/performances/{id}/cancellation", "guides/refunds#cancel-a-performance"),
     ("/organizer/performances/{id}/comps", "organizer#free-and-complimentary-tickets"),
+    ("/organizer/performances/{id}/guests", "organizer#guest-list"),
     ("/organizer/performances/{id}/kills", "organizer#block-seats"),
     ("/organizer/performances/{id}/orders", "organizer#find-an-order-and-resend-its-tickets"),
     ("/organizer/performances/{id}/reschedule", "organizer#reschedule-or-cancel-a-performance"),

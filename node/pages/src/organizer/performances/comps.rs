@@ -17,6 +17,7 @@ use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
 };
 use crate::organizer::forms::form_state::FormState;
+use crate::organizer::localizer::Localizer;
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
@@ -30,6 +31,7 @@ struct CompsPage {
     frame: PageLayout,
     trail: Vec<Breadcrumb>,
     heading: String,
+    guest_list_href: String,
     problem: Option<ProblemView>,
     form: FormView,
 }
@@ -73,6 +75,26 @@ pub(in crate::organizer) async fn submit_comps(
     organizer.show_rejected_form(&form_state, &build_page(&organizer, &details, &hall, &form_state))
 }
 
+/// Returns the choice of a section or an area, or `None` if the hall is a single area.
+pub(super) fn place_field(localizer: &Localizer, hall: &HallMap) -> Option<Field> {
+    let has_seats = hall.seat(0).is_some();
+    let mut places = Vec::new();
+    if has_seats {
+        places.push(FieldOption::new("", localizer.t("comps-any-section")));
+        let sections = hall.map.sections.iter();
+        places.extend(
+            sections.map(|section| FieldOption::new(format!("section:{}", section.name), &section.name)),
+        );
+    }
+    places.extend((0..).zip(&hall.map.areas).map(|(index, area)| {
+        let label =
+            if has_seats { localizer.with("comps-area", "name", &area.name) } else { area.name.clone() };
+        FieldOption::new(format!("area:{}", hall.id_prefix().area_id(index)), label)
+    }));
+    let label = localizer.t(if has_seats { "comps-place" } else { "comps-only-area" });
+    (places.len() > 1).then(|| Field::select("place", label, places))
+}
+
 /// Returns the chosen seats as the API's JSON, or `None` after recording an error.
 fn parse_selection(
     organizer: &OrganizerContext,
@@ -87,7 +109,8 @@ fn parse_selection(
             faulty.add("quantity", "must be greater than zero");
             return None;
         };
-        return Some(match place.strip_prefix("area:") {
+        let only_area = hall.seat(0).is_none().then(|| hall.id_prefix().area_id(0).to_string());
+        return Some(match place.strip_prefix("area:").or(only_area.as_deref()) {
             Some(area) => json!({"areas": [{"area": area, "quantity": quantity}]}),
             None => json!({"best_available": {"quantity": quantity, "section": section}}),
         });
@@ -125,25 +148,17 @@ fn build_page(
     form_state: &FormState,
 ) -> CompsPage {
     let localizer = &organizer.localizer;
-    let mut places = vec![FieldOption::new("", localizer.t("comps-any-section"))];
-    places.extend(
-        hall.map
-            .sections
-            .iter()
-            .map(|section| FieldOption::new(format!("section:{}", section.name), &section.name)),
-    );
-    places.extend((0..).zip(&hall.map.areas).map(|(index, area)| {
-        let label = localizer.with("comps-area", "name", &area.name);
-        FieldOption::new(format!("area:{}", hall.id_prefix().area_id(index)), label)
-    }));
-    let seats = vec![
-        Field::select("place", localizer.t("comps-place"), places),
-        Field::number("quantity", localizer.t("comps-quantity")),
-        Field::text("row", localizer.t("comps-row")),
-        Field::text("seats", localizer.t("comps-seats"))
-            .repeated()
-            .with_hint(localizer.t("comps-seats-hint")),
-    ];
+    let mut tickets = FieldGroup::new(localizer.t("org-tickets-word"), Vec::new());
+    tickets.fields.extend(place_field(localizer, hall));
+    tickets.fields.push(Field::number("quantity", localizer.t("comps-quantity")));
+    if details.has_seats() {
+        let seats = Field::text("seats", localizer.t("comps-seats")).repeated();
+        tickets.fields.push(Field::text("row", localizer.t("comps-row")));
+        tickets.fields.push(seats.with_hint(localizer.t("comps-seats-hint")));
+        tickets.hint = localizer.t("comps-tickets-hint");
+    } else {
+        tickets.fields.iter_mut().for_each(|field| field.is_required = true);
+    }
     let reason =
         Field::text("reason", localizer.t("org-reason")).with_max_chars(REASON_CHARS_MAX).full_width();
     let recipient = vec![
@@ -151,10 +166,7 @@ fn build_page(
         Field::with_kind("email", "email", localizer.t("email")).required(),
         reason.with_hint(localizer.t("comps-reason-hint")).required(),
     ];
-    let groups = vec![
-        FieldGroup::new(localizer.t("comps-tickets"), seats).with_hint(localizer.t("comps-tickets-hint")),
-        FieldGroup::new(localizer.t("comps-recipient"), recipient),
-    ];
+    let groups = vec![tickets, FieldGroup::new(localizer.t("comps-recipient"), recipient)];
     let form = FormView::new(
         localizer,
         format!("/organizer/performances/{}/comps", details.performance.id),
@@ -166,6 +178,7 @@ fn build_page(
         frame: organizer.layout(NavItem::Organize),
         trail: Breadcrumb::performance_trail(localizer, details, &when),
         heading: localizer.t("comps-title"),
+        guest_list_href: format!("/organizer/performances/{}/guests", details.performance.id),
         problem: form_state.problem_view(),
         form: form.with_submit_label(localizer.t("comps-issue")),
     }

@@ -21,6 +21,7 @@ use marquee_services::selling::{PerformanceDetails, SeatMapState};
 use marquee_texts::FormattedTime;
 
 use super::add_ons::AddOnTable;
+use super::earlier_scans::EarlierScans;
 use super::reservations::{ReservationRow, reservation_rows};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::books::balances::balances_path;
@@ -48,6 +49,7 @@ struct LiveSalesPage {
     cancelled: Option<RefundProgressView>,
     /// After a rescheduling: the previous start, and the number of attendance confirmations.
     moved: Option<String>,
+    earlier_scans: Option<EarlierScans>,
     /// Success message shown after the performance was cancelled or rescheduled.
     told: Option<String>,
     bar: OccupancyBar,
@@ -137,7 +139,8 @@ pub(in crate::organizer) async fn show_live_sales(
         .facts
         .waitlist_offers
         .then(|| organizer.localizer.format_number(waitlist.waiting.into()));
-    organizer.render(&LiveSalesPage { cancelled, waiting_parties, add_ons, gaps, ..page })
+    let earlier_scans = EarlierScans::after_rescheduling(&organizer, id).await?;
+    organizer.render(&LiveSalesPage { cancelled, earlier_scans, waiting_parties, add_ons, gaps, ..page })
 }
 
 fn build_page(
@@ -185,6 +188,7 @@ fn build_page(
         },
         when,
         cancelled: None,
+        earlier_scans: None,
         moved: performance.moved_from_ms.filter(|_from| is_scheduled).map(|from_ms| {
             let before = localizer.format_time(from_ms, &details.zone);
             let coming = localizer.count("org-coming", seats.performance.coming.into());
@@ -193,6 +197,8 @@ fn build_page(
         told: match done {
             "cancelled" => Some(localizer.t("org-told-cancelled")),
             "rescheduled" => Some(localizer.t("org-told-rescheduled")),
+            "scans-undone" => Some(localizer.t("scans-undone")),
+            "scans-kept" => Some(localizer.t("scans-kept")),
             _nothing => None,
         },
         bar: OccupancyBar::new(localizer, Some(counts)),

@@ -5,6 +5,8 @@ pub(super) mod announcement_page;
 pub(super) mod calendar;
 pub(super) mod cancellation;
 pub(super) mod comps;
+pub(super) mod earlier_scans;
+pub(super) mod guest_list;
 pub(super) mod hall_selection;
 pub(super) mod live_sales;
 pub(super) mod performance_form;

@@ -18,6 +18,7 @@ use marquee_ledger::rules::{self, Party};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::catalog::strict_times;
 use marquee_services::catalog::terms::TermsRequest;
+use marquee_services::office::{door, scan_reset};
 use marquee_services::selling::PerformanceDetails;
 use marquee_state::catalog::command::Action;
 use marquee_state::catalog::entity::{Performance, Schedule};
@@ -26,6 +27,7 @@ use marquee_texts::FormattedTime;
 
 use super::calendar::describe_terms;
 use super::cancellation::is_still_scheduled;
+use super::earlier_scans::EarlierScans;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{Field, FieldGroup, FormValues, FormView, first_pointer_segment};
 use crate::organizer::forms::form_state::FormState;
@@ -57,6 +59,9 @@ struct ReschedulePreview {
     at_most: String,
     hall_is_taken: bool,
     new_terms: Option<String>,
+    scans: Option<EarlierScans>,
+    /// Replaces `at_most` if the scans are undone.
+    at_most_without_scans: String,
     /// Hidden fields of the confirmation form.
     schedule: Vec<(&'static str, String)>,
 }
@@ -102,7 +107,7 @@ pub(in crate::organizer) async fn show_reschedule_form(
     }
 }
 
-/// Applies the reviewed start time.
+/// Applies the reviewed start time, and undoes the reviewed scans if the form asks for that.
 pub(in crate::organizer) async fn reschedule_performance(
     organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
@@ -114,13 +119,22 @@ pub(in crate::organizer) async fn reschedule_performance(
     let version = form_state.version();
     let schedule = parse_new_schedule(&organizer, &details, &mut form_state);
     let action = schedule.map(|schedule| Action::Reschedule { performance: id, version, schedule });
-    match organizer.submit_action(&posted, &mut form_state, action, first_pointer_segment).await? {
-        Some(_written) => Ok(redirect_to(&match calendar_url(&form_state.fields) {
-            Some(calendar) => format!("{calendar}&done=move"),
-            None => format!("/organizer/performances/{id}?done=rescheduled"),
-        })),
-        None => organizer.show_rejected_form(&form_state, &build_page(&organizer, &details, &form_state)),
+    let context = organizer.context();
+    let undo_before_ms: Option<u64> = form_state.fields.parse_number("undo_scans", &mut form_state.faulty);
+    if undo_before_ms.is_some() && !door::may_undo_any_scan(&context, id.office()) {
+        return Err(Problem::forbidden("only the venue's organization can undo scans"));
     }
+    if organizer.submit_action(&posted, &mut form_state, action, first_pointer_segment).await?.is_none() {
+        return organizer.show_rejected_form(&form_state, &build_page(&organizer, &details, &form_state));
+    }
+    // A rejected rescheduling must keep the scans. If this step fails, the performance's page offers it again.
+    if undo_before_ms.is_some() {
+        scan_reset::undo_scans_before(&context, id, undo_before_ms).await?;
+    }
+    Ok(redirect_to(&match calendar_url(&form_state.fields) {
+        Some(calendar) => format!("{calendar}&done=move"),
+        None => format!("/organizer/performances/{id}?done=rescheduled"),
+    }))
 }
 
 /// Returns the planner's week to return to, if the move began there.
@@ -173,8 +187,9 @@ async fn build_preview(
     let localizer = &organizer.localizer;
     let performance = &details.performance;
     let (app, id) = (organizer.app.clone(), performance.id);
-    let read = move || -> Result<AffectedOrders, Failure> {
+    let read = move || -> Result<[AffectedOrders; 2], Failure> {
         let mut affected = AffectedOrders::default();
+        let mut without_scans = AffectedOrders::default();
         let snapshot = app.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
         let used: BTreeSet<TicketId> =
@@ -182,14 +197,19 @@ async fn build_preview(
         let (level, mut result) = (app.replica.feature_level(), Ok(()));
         for_each_order(&ledger, id, |order| {
             match PurchaseView::new(order, level, || ledger.purchase_state(order.id)) {
-                Ok(purchase) => affected.add_order(&purchase, &used),
+                Ok(purchase) => {
+                    affected.add_order(&purchase, &used);
+                    without_scans.add_order(&purchase, &BTreeSet::new());
+                }
                 Err(error) => result = Err(error),
             }
         })?;
         result?;
-        Ok(affected)
+        Ok([affected, without_scans])
     };
-    let affected = tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
+    let [affected, without_scans] =
+        tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)??;
+    let scans = EarlierScans::load(organizer, id, organizer.app.replica.now_ms() + 1).await?;
     let at = |at_ms: u64| localizer.format_time(at_ms, &details.zone);
     let (from_ms, lasts_ms) = (schedule.starts_at_ms, details.event.facts.length_ms());
     let hall_is_taken = {
@@ -206,6 +226,8 @@ async fn build_preview(
         may_cancel: localizer.format_number(affected.may_cancel),
         at_most: localizer.format_money(affected.at_most, performance.sale.currency),
         hall_is_taken,
+        scans,
+        at_most_without_scans: localizer.format_money(without_scans.at_most, performance.sale.currency),
         new_terms: describe_new_terms(organizer, performance, from_ms),
         schedule: vec![
             ("starts_at", fields.get("starts_at")),

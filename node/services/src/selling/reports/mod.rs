@@ -7,6 +7,7 @@
 //! without a booking number.
 
 pub mod analysis;
+pub mod attendance;
 pub mod customers;
 pub mod extras;
 pub mod order_list;

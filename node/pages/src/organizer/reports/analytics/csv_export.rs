@@ -69,6 +69,9 @@ pub(in crate::organizer) async fn export_sales_csv(
     Query(query): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
     let request = ReportRequest::from_query(&organizer, &query)?;
+    if query.per == "attendance" {
+        return request.export_attendance(&organizer).await;
+    }
     let (analysis, gaps) = request.analyze(&organizer).await?;
     let (seasons, season_gaps) = request.season_sales(&organizer).await;
     if !gaps.is_empty() || !season_gaps.is_empty() || analysis.total.uncounted > 0 {

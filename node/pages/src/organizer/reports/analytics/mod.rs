@@ -3,6 +3,7 @@
 //! No orders are scanned: the ledger keeps sales counters, and the node that owns each venue sums them. Each
 //! [`chart`] has an equivalent table.
 
+mod attendance;
 mod campaigns;
 mod chart;
 mod csv_export;
@@ -12,6 +13,7 @@ mod season_sales;
 
 use std::sync::Arc;
 
+use self::attendance::AttendanceView;
 use self::campaigns::CampaignTable;
 use self::chart::SalesChart;
 pub(in crate::organizer) use self::csv_export::export_sales_csv;
@@ -20,7 +22,7 @@ use self::sales_pace::PaceChart;
 use self::season_sales::SeasonSales;
 use askama::Template;
 use axum::response::Response;
-use futures_util::future::join3;
+use futures_util::future::join4;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
@@ -46,7 +48,7 @@ use crate::organizer::view_models::Breadcrumb;
 use crate::web::visit::{NavItem, PageLayout};
 
 /// Preset periods in days. 0 means all time.
-const PRESET_PERIOD_DAYS: [u32; 4] = [7, 30, 90, 0];
+const PRESET_PERIOD_DAYS: [u32; 5] = [1, 7, 30, 90, 0];
 /// Default period of the all-events report, in days.
 const DEFAULT_PERIOD_DAYS: u32 = 30;
 /// If a period began fewer than this many days ago, its chart starts on the period's first day. Otherwise the
@@ -75,6 +77,7 @@ struct AnalyticsPage {
     uncounted: Option<String>,
     gaps: Gaps,
     figures: Option<PeriodTotals>,
+    attendance: Option<AttendanceView>,
     chart: Option<SalesChart>,
     events: Vec<BreakdownRow>,
     all_events_href: Option<String>,
@@ -128,7 +131,7 @@ pub(in crate::organizer) struct ReportQuery {
     currency: String,
     /// `all` lists every event.
     events: String,
-    /// `campaign` selects the download with a row for each campaign.
+    /// `campaign` or `attendance` selects the download with a row for each campaign or performance.
     per: String,
 }
 
@@ -159,10 +162,11 @@ pub(in crate::organizer) async fn show_sales_report(
     Query(query): Query<ReportQuery>,
 ) -> Result<Response, Problem> {
     let request = ReportRequest::from_query(&organizer, &query)?;
-    let (analyzed, (campaigns, campaign_gaps), (seasons, season_gaps)) = join3(
+    let (analyzed, (campaigns, campaign_gaps), (seasons, season_gaps), attendance) = join4(
         request.analyze(&organizer),
         request.campaign_report(&organizer),
         request.season_sales(&organizer),
+        request.attendance_view(&organizer),
     )
     .await;
     let (analysis, mut gaps) = analyzed?;
@@ -227,6 +231,7 @@ pub(in crate::organizer) async fn show_sales_report(
         uncounted: (analysis.total.uncounted > 0)
             .then(|| localizer.count("sales-uncounted", analysis.total.uncounted)),
         figures: currency.map(|currency| PeriodTotals::new(localizer, &analysis, &seasons, currency)),
+        attendance,
         chart: currency.and_then(|currency| {
             SalesChart::new(localizer, &analysis.total.sales.get(&currency)?.days, request.span, currency)
         }),

@@ -1,0 +1,181 @@
+//! Parses a pasted guest list, with one guest per line.
+//!
+//! A line has a name, and optionally a quantity and an e-mail address. Tabs, commas and semicolons separate columns.
+
+use marquee_state::sanitize::normalize_text;
+
+/// The words of a spreadsheet's header row, in all languages of the site.
+const HEADER_WORDS: &str = "name first last surname guest guests quantity qty tickets email e-mail mail \
+    vorname nachname gast gäste anzahl karten nombre apellido apellidos invitado invitados cantidad entradas correo";
+/// Words that may follow a quantity.
+const UNIT_WORDS: &str = "ticket tickets guest guests people pax \
+    karte karten gast gäste person personen entrada entradas persona personas invitado invitados";
+
+/// An unvalidated entry of a guest list.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct GuestLine {
+    /// The position in the input, counting from 1.
+    pub number: usize,
+    /// The guest's name.
+    pub name: String,
+    /// Number of tickets. `None` if the line has several numbers, or one that is no quantity.
+    pub quantity: Option<u16>,
+    /// Empty if the line has none.
+    pub email: String,
+}
+
+impl GuestLine {
+    /// Creates an entry from separate fields.
+    #[must_use]
+    pub fn new(number: usize, name: &str, quantity: u16, email: &str) -> Self {
+        let name = normalize_text(name).split_whitespace().collect::<Vec<_>>().join(" ");
+        Self { number, name, quantity: Some(quantity), email: email.trim().to_owned() }
+    }
+}
+
+/// Returns an entry for each line that is neither blank nor a header row.
+pub fn parse(text: &str) -> impl Iterator<Item = GuestLine> {
+    let lines = text.split('\n').zip(1..).filter(|(line, _number)| !is_blank_or_header(line));
+    lines.map(|(line, number)| parse_line(number, line))
+}
+
+fn is_blank_or_header(line: &str) -> bool {
+    let mut words = line.split(|letter: char| letter.is_whitespace() || "\",;".contains(letter));
+    // "Guest" alone can be meant as a name.
+    let has_columns = line.contains(['\t', ',', ';']) || line.trim().eq_ignore_ascii_case("name");
+    words.all(|word| word.is_empty() || (has_columns && is_one_of(HEADER_WORDS, word)))
+}
+
+fn is_one_of(words: &str, word: &str) -> bool {
+    let word = word.to_lowercase();
+    words.split(' ').any(|known| known == word)
+}
+
+fn parse_line(number: usize, line: &str) -> GuestLine {
+    let mut name = String::new();
+    let mut emails = Vec::new();
+    let mut quantities = Vec::new();
+    let mut separator = " ";
+    for column in without_list_marker(line.trim()).split_inclusive(['\t', ',', ';']) {
+        let text = column.trim_end_matches([',', ';']).trim().trim_matches('"');
+        let (found, words): (Vec<&str>, Vec<&str>) = text.split_whitespace().partition(|word| is_email(word));
+        emails.extend(found.into_iter().map(|email| email.trim_matches(['<', '>', '(', ')'])));
+        let text = words.join(" ");
+        if text.contains(|letter: char| letter.is_ascii_digit()) && is_number_column(&words) {
+            quantities.push(parse_quantity(&text));
+        } else if !text.is_empty() {
+            name = format!("{name}{separator}{text}");
+        }
+        // "Ruiz, Ana" keeps its comma, and a spreadsheet's columns are joined by a space.
+        separator = if column.ends_with(',') && !name.is_empty() { ", " } else { " " };
+    }
+    if let Some((rest, quantity)) = split_quantity(&name, quantities.is_empty()) {
+        name = rest;
+        quantities.push(quantity);
+    }
+    let quantity = match quantities[..] {
+        [] => Some(1),
+        [only] => only,
+        _ => None,
+    };
+    let name = name.trim_matches(|letter| " -–:,".contains(letter));
+    GuestLine { quantity, ..GuestLine::new(number, name, 1, &emails.join(" ")) }
+}
+
+/// Removes a bullet, or a number as in "3. Ana".
+fn without_list_marker(line: &str) -> &str {
+    let Some((first, rest)) = line.split_once(char::is_whitespace) else { return line };
+    let is_number = first.strip_suffix(['.', ')']).is_some_and(|digits| digits.parse::<u16>().is_ok());
+    if is_number || ["-", "–", "*", "•"].contains(&first) { rest } else { line }
+}
+
+/// A handle such as "@ana" is part of a name.
+fn is_email(word: &str) -> bool {
+    word.trim_start_matches(['(', '@']).contains('@')
+}
+
+fn is_number_column(words: &[&str]) -> bool {
+    words.iter().all(|word| {
+        is_one_of(UNIT_WORDS, word) || !word.trim_matches(['x', 'X']).contains(char::is_alphabetic)
+    })
+}
+
+/// Parses "3", "3x", "x 3", "(3)", "3 tickets" or "+2", which all mean three tickets.
+fn parse_quantity(text: &str) -> Option<u16> {
+    let words: Vec<&str> = text.split(' ').filter(|word| !is_one_of(UNIT_WORDS, word)).collect();
+    let text = words.join(" ");
+    let text = text.trim_matches(['(', ')', '[', ']', 'x', 'X', '×', ' ']);
+    match text.strip_prefix('+') {
+        Some(companions) => companions.trim().parse::<u16>().ok()?.checked_add(1),
+        None => text.parse().ok(),
+    }
+}
+
+/// Splits a quantity off a name. A plain number counts only at the end, and only if `may_be_plain`, because names such
+/// as "50 Cent" contain numbers.
+fn split_quantity(text: &str, may_be_plain: bool) -> Option<(String, Option<u16>)> {
+    let is_digit = |letter: char| letter.is_ascii_digit();
+    let spaced = text.replace(" plus ", " +").replace('+', " +");
+    let words: Vec<&str> = spaced.split_whitespace().collect();
+    let ranges = (0..words.len()).flat_map(|start| (1..=3).rev().map(move |length| start..start + length));
+    let range = ranges.filter(|range| range.end <= words.len()).find(|range| {
+        let part = &words[range.clone()];
+        let text = part.join(" ");
+        let begins_with_number =
+            text.trim_start_matches(['(', '[', '+', 'x', 'X', '×', ' ']).starts_with(is_digit);
+        let is_negative = text.strip_prefix('-').is_some_and(|rest| rest.starts_with(is_digit));
+        let is_marked = text.contains(['+', 'x', 'X', '×', '(', '[']) && parse_quantity(&text).is_some();
+        let is_last = may_be_plain && range.end == words.len();
+        // In "Malcolm X 2", the letter belongs to the name.
+        (begins_with_number || is_negative)
+            && part[0] != "X"
+            && is_number_column(part)
+            && (is_marked || is_last)
+    })?;
+    let rest = [&words[..range.start], &words[range.end..]].concat().join(" ");
+    Some((rest, parse_quantity(&words[range].join(" "))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn untidy_lines_give_a_name_a_quantity_and_an_email_address() {
+        for (line, name, quantity, email) in [
+            ("  Ana   Ruiz \r", "Ana Ruiz", Some(1), ""),
+            ("Ana Ruiz +2", "Ana Ruiz", Some(3), ""),
+            ("Ana Ruiz+1 guest", "Ana Ruiz", Some(2), ""),
+            ("Ana Ruiz + 1 (band)", "Ana Ruiz (band)", Some(2), ""),
+            ("Ana Ruiz, 3", "Ana Ruiz", Some(3), ""),
+            ("Ana Ruiz - 3", "Ana Ruiz", Some(3), ""),
+            ("Ana Ruiz (3)", "Ana Ruiz", Some(3), ""),
+            ("2 x Ana", "Ana", Some(2), ""),
+            ("• 2× Ana", "Ana", Some(2), ""),
+            ("12. Ana x2", "Ana", Some(2), ""),
+            ("Ana\tRuiz\t4\tana+list@example.com\t", "Ana Ruiz", Some(4), "ana+list@example.com"),
+            ("\"Ruiz, Ana\";2 tickets", "Ruiz, Ana", Some(2), ""),
+            ("Ana <ana@example.com> +1", "Ana", Some(2), "ana@example.com"),
+            ("50 Cent", "50 Cent", Some(1), ""),
+            ("Maroon 5, 1", "Maroon 5", Some(1), ""),
+            ("Malcolm X 2", "Malcolm X", Some(2), ""),
+            ("Jack + Jill @jj", "Jack + Jill @jj", Some(1), ""),
+            ("王芳 2", "王芳", Some(2), ""),
+            ("3", "", Some(3), ""),
+            ("Ana -1", "Ana", None, ""),
+            ("Ana 2.5", "Ana", None, ""),
+            ("Ana +1, 2", "Ana", None, ""),
+            ("Ana\t+1 555 0100", "Ana", None, ""),
+        ] {
+            let parsed = parse_line(1, line);
+            assert_eq!((&*parsed.name, parsed.quantity, &*parsed.email), (name, quantity, email), "{line}");
+        }
+    }
+
+    #[test]
+    fn blank_lines_and_headers_are_skipped_but_counted() {
+        let lines: Vec<_> = parse("Name\tQty\tE-mail\r\n\r\n\t\t\nGuest").map(|line| line.number).collect();
+        assert_eq!(lines, [4]);
+    }
+}

@@ -1,0 +1,41 @@
+# The guest list of a performance.
+
+guests-title = Gästeliste
+guests-add = Gäste hinzufügen
+guests-lines = Gäste
+guests-lines-hint = Ein Gast pro Zeile, etwa „Ana Ruiz“, „Ana Ruiz +2“ oder „Ana Ruiz, 3“. Sie können aus einer Tabelle einfügen. Mit einer E-Mail-Adresse werden die Tickets verschickt.
+guests-note = Notiz
+guests-preview = Vorschau
+guests-confirm = Auf die Gästeliste setzen
+guests-result = Ergebnis
+guests-new = { $count ->
+    [one] { $count } neuer Gast
+   *[other] { $count } neue Gäste
+}
+guests-status-new = Neu
+guests-status-listed = Schon auf der Liste
+guests-status-repeated = Doppelt, übersprungen
+guests-status-invalid-name = Name fehlt oder ist zu lang
+guests-status-invalid-quantity = Anzahl unklar oder zu hoch
+guests-status-invalid-email = Ungültige E-Mail-Adresse
+guests-too-few-tickets = { $count ->
+    [0] Es sind keine Tickets mehr übrig. Kürzen Sie die Liste, oder stellen Sie mehr Tickets bereit.
+    [one] Es ist nur noch ein Ticket übrig. Kürzen Sie die Liste, oder stellen Sie mehr Tickets bereit.
+   *[other] Es sind nur noch { $count } Tickets übrig. Kürzen Sie die Liste, oder stellen Sie mehr Tickets bereit.
+}
+guests-fault-lines = Korrigieren Sie die in der Vorschau markierten Zeilen.
+guests-fault-count = Geben Sie 1 bis { $most } Gäste auf einmal ein.
+guests-fault-tickets = Fügen Sie höchstens { $most } Tickets auf einmal hinzu.
+guests-added = { $count ->
+    [one] { $count } Gast wurde hinzugefügt.
+   *[other] { $count } Gäste wurden hinzugefügt.
+}
+guests-count = { $count ->
+    [0] Noch keine Gäste
+    [one] { $count } Gast
+   *[other] { $count } Gäste
+}
+guests-arrived = Angekommen
+guests-arrived-of = Angekommen: { $arrived } von { $tickets }
+guests-remove = Entfernen
+guests-removed = Die unbenutzten Tickets des Gastes wurden storniert.

@@ -1,0 +1,41 @@
+# The guest list of a performance.
+
+guests-title = Guest list
+guests-add = Add guests
+guests-lines = Guests
+guests-lines-hint = One guest per line, such as “Ana Ruiz”, “Ana Ruiz +2” or “Ana Ruiz, 3”. You can paste from a spreadsheet. Add an e-mail address to send the tickets.
+guests-note = Note
+guests-preview = Preview
+guests-confirm = Add to the guest list
+guests-result = Result
+guests-new = { $count ->
+    [one] { $count } new guest
+   *[other] { $count } new guests
+}
+guests-status-new = New
+guests-status-listed = Already on the list
+guests-status-repeated = Duplicate, skipped
+guests-status-invalid-name = Name missing or too long
+guests-status-invalid-quantity = Quantity unclear or too high
+guests-status-invalid-email = Invalid e-mail address
+guests-too-few-tickets = { $count ->
+    [0] No tickets are left. Shorten the list, or make more tickets available.
+    [one] Only one ticket is left. Shorten the list, or make more tickets available.
+   *[other] Only { $count } tickets are left. Shorten the list, or make more tickets available.
+}
+guests-fault-lines = Correct the lines that the preview marks.
+guests-fault-count = Enter between 1 and { $most } guests at a time.
+guests-fault-tickets = Add at most { $most } tickets at a time.
+guests-added = { $count ->
+    [one] { $count } guest was added.
+   *[other] { $count } guests were added.
+}
+guests-count = { $count ->
+    [0] No guests yet
+    [one] { $count } guest
+   *[other] { $count } guests
+}
+guests-arrived = Arrived
+guests-arrived-of = Arrived: { $arrived } of { $tickets }
+guests-remove = Remove
+guests-removed = The guest’s unused tickets were canceled.

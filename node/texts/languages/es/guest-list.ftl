@@ -1,0 +1,41 @@
+# The guest list of a performance.
+
+guests-title = Lista de invitados
+guests-add = Añadir invitados
+guests-lines = Invitados
+guests-lines-hint = Un invitado por línea, como «Ana Ruiz», «Ana Ruiz +2» o «Ana Ruiz, 3». Puede pegar desde una hoja de cálculo. Añada un correo electrónico para enviar las entradas.
+guests-note = Nota
+guests-preview = Vista previa
+guests-confirm = Añadir a la lista de invitados
+guests-result = Resultado
+guests-new = { $count ->
+    [one] { $count } invitado nuevo
+   *[other] { $count } invitados nuevos
+}
+guests-status-new = Nuevo
+guests-status-listed = Ya está en la lista
+guests-status-repeated = Duplicado, se omite
+guests-status-invalid-name = Falta el nombre o es muy largo
+guests-status-invalid-quantity = Cantidad dudosa o muy alta
+guests-status-invalid-email = Correo electrónico no válido
+guests-too-few-tickets = { $count ->
+    [0] No quedan entradas. Acorte la lista o habilite más entradas.
+    [one] Solo queda una entrada. Acorte la lista o habilite más entradas.
+   *[other] Solo quedan { $count } entradas. Acorte la lista o habilite más entradas.
+}
+guests-fault-lines = Corrija las líneas marcadas en la vista previa.
+guests-fault-count = Indique entre 1 y { $most } invitados cada vez.
+guests-fault-tickets = Añada como máximo { $most } entradas cada vez.
+guests-added = { $count ->
+    [one] Se ha añadido { $count } invitado.
+   *[other] Se han añadido { $count } invitados.
+}
+guests-count = { $count ->
+    [0] Aún no hay invitados
+    [one] { $count } invitado
+   *[other] { $count } invitados
+}
+guests-arrived = Han llegado
+guests-arrived-of = Han llegado { $arrived } de { $tickets }
+guests-remove = Quitar
+guests-removed = Se han cancelado las entradas sin usar del invitado.
