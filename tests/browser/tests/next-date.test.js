@@ -19,3 +19,9 @@ test("a till moves on from a short performance 30 minutes after its start", () =
   const dates = [performance("matinee", 0, 3), performance("evening", 6, 9)];
   assert.deepEqual([0.25, 1, 10].map((hours) => chosen(dates, hours)), ["matinee", "evening", "evening"]);
 });
+
+test("a time slot gives way to the next one in its hall", () => {
+  const slots = [0, 0.25, 0.5].map((from) => ({ ...performance(from, from, from + 1), hall: "Galleries" }));
+  assert.deepEqual([0.2, 0.3].map((hours) => chosen(slots, hours)), [0, 0.25]);
+  assert.equal(chosen([slots[0], { ...slots[1], hall: "Annex" }], 0.3), 0);
+});

@@ -338,10 +338,12 @@ test("a reservation is collected by name, blocked, listed for the door, and exch
   const exchange = await ring(ada, "1\n\n");
   assert.deepEqual([exchange.kind, exchange.amount, exchange.returned.places], ["exchange", 1000, sold.places.slice(1)]);
   assert.deepEqual([exchange.booking.name, exchange.booking.is_blocked], ["<b>Okafor", true]);
+  await shows(ada.locator(".till-date"), "May 1");
 });
 
 test("a customer is found in another performance, and a taken seat opens its booking", async () => {
   await organizer("POST", `/v1/performances/${date.id}/reservations`, { selection: { best_available: { quantity: 1 } }, name: "Imani", phone: "312 555 0188" });
+  await type(ada, "d6/1\n");
   await find(ada, "3125550188");
   await shows(ada.getByTestId("basket"), "May 1, 2099");
   assert.equal((await ring(ada, "\n\n")).sold.performance_id, date.id);
@@ -357,7 +359,7 @@ test("a customer is found in another performance, and a taken seat opens its boo
   const { booking } = await ring(ada, "\n\n");
   await pickSeat();
   await shows(top(ada), booking.number);
-  await shows(top(ada), "Jun 1, 2099");
+  await shows(top(ada), "May 1, 2099");
   await press(top(ada), "Close");
   await ring(ada, "v\n");
 });
@@ -387,7 +389,7 @@ test("what an organizer refunds of a counter's sale is owed until a till pays it
   // The ticket's price is more than is left of the payment.
   await find(ada, booking.number);
   await press(ada, "Refund or exchange");
-  await shows(ada.getByTestId("total"), "$25.00");
+  await shows(ada.getByTestId("total"), "$15.00");
 
   // Meanwhile, another refund is paid out.
   await boss.goto(`/organizer/orders/${booking.id}/refund?what=amount&amount=5&reason=Noise&review=yes`);
@@ -396,7 +398,7 @@ test("what an organizer refunds of a counter's sale is owed until a till pays it
   await organizer("POST", `/v1/tills/${office.tills[0].id}/trades`, { return: { booking_id: booking.id, ticket_ids: [], reason: "Noise" }, tender: "cash" });
   await type(ada, "\n\n");
   await shows(top(ada), "The total has changed");
-  assert.equal((await ring(ada, "\n")).amount, -2000);
+  assert.equal((await ring(ada, "\n")).amount, -1000);
 });
 
 test("voiding a used ticket shows a warning and needs a permission", async () => {

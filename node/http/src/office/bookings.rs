@@ -104,6 +104,9 @@ pub(super) struct OfficeBooking {
     /// The title, state and items of that purchase. Returned with `purchase`.
     #[serde(skip_serializing_if = "Option::is_none")]
     purchase_details: Option<OfficePurchase>,
+    /// The recipient of the booking's unpaid invoice, once that is issued. Returned with `purchase`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    invoice_recipient: Option<String>,
     /// The most that a till's settlement can take, in minor units. Returned with `purchase`.
     #[serde(skip_serializing_if = "Option::is_none")]
     due_at_till: Option<i64>,
@@ -415,6 +418,7 @@ impl OfficeBooking {
             tickets,
             purchase: None,
             purchase_details: None,
+            invoice_recipient: None,
             due_at_till: None,
             owed_at_till: None,
             email: None,
@@ -494,6 +498,10 @@ fn run_booking_search(
             let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
             booking.purchase = Some(details.money(app, texts)?);
             booking.purchase_details = Some(OfficePurchase::new(app, texts, details, order)?);
+            if order.receivable() > 0 {
+                let invoice = read_ledger(&app.replica, |ledger| ledger.current_document(order.id))?;
+                booking.invoice_recipient = invoice.map(|invoice| invoice.recipient);
+            }
             booking.due_at_till = Some(purchase.due_at_till());
             booking.owed_at_till = Some(purchase.owed_at_till());
             let seller = Resource::sale(order).organization(&app.replica.catalog_cache().read());

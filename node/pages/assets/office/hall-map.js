@@ -54,11 +54,16 @@ export class HallMap {
       look: () => {},
       say: announcer(this.spoken),
     });
-    hall.onChange(() => {
-      this.#count();
-      on.change();
+    this.watch();
+  }
+
+  /** Keeps the numbers of free tickets current. */
+  watch() {
+    this.hall.onChange(() => {
+      this.showFree();
+      this.on.change();
     });
-    this.#count();
+    this.showFree();
     if (this.stream) this.#follow();
     else this.live.remove();
   }
@@ -129,7 +134,7 @@ export class HallMap {
     });
   }
 
-  #count() {
+  showFree() {
     const { hall } = this;
     this.free.hidden = hall.length === 0;
     this.free.textContent = t("seats-free", { count: hall.freeOfSection.reduce((sum, free) => sum + free, 0) });

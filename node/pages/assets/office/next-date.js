@@ -11,13 +11,16 @@ const FESTIVAL_MS = 12 * HOUR_MS;
 const SOON_MS = 2 * HOUR_MS;
 
 /**
- * @param {Office} office
+ * @param {Pick<Office, "now_ms">} office
  * @param {Performance[]} dates sorted by start time
  * @returns {Performance | undefined} a running festival, else the next performance, else the last one
  */
 export function nextDate({ now_ms: nowMs }, dates) {
   const scheduled = dates.filter((date) => !date.is_cancelled);
-  const next = scheduled.find((date) => Date.parse(date.starts_at) > nowMs - LATE_MS);
+  const recent = scheduled.filter((date) => Date.parse(date.starts_at) > nowMs - LATE_MS);
+  const started = recent.filter((date) => Date.parse(date.starts_at) <= nowMs);
+  // With timed entry, a slot gives way to the next one in its hall.
+  const next = recent.find((date) => !started.some((other) => other.hall === date.hall && Date.parse(other.starts_at) > Date.parse(date.starts_at)));
   if (next && Date.parse(next.starts_at) <= nowMs + SOON_MS) return next;
   const festival = scheduled.findLast((date) => {
     const [startMs, endMs] = [Date.parse(date.starts_at), Date.parse(date.ends_at ?? date.starts_at)];

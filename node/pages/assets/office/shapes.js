@@ -26,6 +26,8 @@
  * @property {?string} donation the cause
  * @property {boolean} [accepts_payment_link]
  * @property {boolean} [has_accessible_seats]
+ * @property {boolean} has_seats
+ * @property {number} [free] absent at a branch
  */
 
 /**
@@ -106,10 +108,11 @@
  * @property {number} return_amount
  * @property {number} invoice_due
  * @property {boolean} [awaits_transfer]
+ * @property {string} [invoice_recipient]
  * @property {number} [due_at_till]
  * @property {number} [owed_at_till]
  * @property {Record<"payments" | "totals", {label: string, detail: string, amount: string}[]>} [purchase]
- * @property {{items: PurchaseItem[], seat_move?: Record<"performance_ids" | "renewal_performance_ids" | "seats", string[]>} & Record<"number" | "title" | "outline" | "state_text", string>} [purchase_details]
+ * @property {{items: PurchaseItem[], seat_move?: Record<"performance_ids" | "renewal_performance_ids" | "seats", string[]>} & Record<"id" | "number" | "title" | "outline" | "state_text", string>} [purchase_details]
  * @property {string} payout
  * @property {boolean} is_disputed
  * @property {string} [card_product]
@@ -120,7 +123,7 @@
  * @property {Ticket[]} tickets
  */
 
-/** @typedef {{place_id: string, place: string, kind: string, seat_kind?: string, price: number}} Priced */
+/** @typedef {{place_id: string, place: string, kind: string, concession: string, seat_kind?: string, price: number}} Priced */
 /** @typedef {Priced & {id: string, name: string, is_valid: boolean, is_exchanged?: boolean, is_printable: boolean, entries: number}} Ticket */
 /** @typedef {{booking_id: string, booking_number: string, performance_id: string, places: Priced[], items: Item[], tax: Tax[], amount: number, used: number}} Traded */
 /** @typedef {{id: string, performance_id: string, performanceLabel?: string, name: string, phone: string, email: ?string, expires_at: string, call_reason: ?string, places: Priced[], contact?: Contact, package_name?: string, linked?: {id: string, performance_id: string, places: Priced[]}[], link?: PaymentLink}} Reservation */

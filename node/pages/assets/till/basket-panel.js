@@ -4,13 +4,14 @@ import { make } from "../elements.js";
 import { aside, button, entry, explain, notice, row, select } from "../office/forms.js";
 import { seatLabel } from "../office/seat-kinds.js";
 import { t, texts } from "../texts.js";
-import { money } from "../words.js";
+import { money, tickets } from "../words.js";
 import { dueLabel, pay, payLabel, separateWords, voidSale } from "./payment.js";
 import { preload } from "./preload.js";
 import { askOptions, quoteBasket, quoteEntries, receiptLines } from "./prices.js";
 import { returnLabel } from "./purchase.js";
 import { purchaseNumber, receiptTitle, tenderLabel } from "./receipts.js";
 import { usedWords } from "./returns.js";
+import { alike, groups, times } from "./tally.js";
 
 /** @import { Quote, Receipt } from "../office/shapes.js" */
 
@@ -29,7 +30,9 @@ export class BasketPanel {
     this.counter = counter;
     this.list = make("ul", { class: "lines", "data-testid": "basket" });
     this.extras = make("ul", { class: "lines", "data-testid": "extras" });
-    this.last = make("div", { class: "stack-s", role: "status", "data-testid": "last" }, make("p", { class: "soft" }, t("till-empty")));
+    this.heading = make("h2", { "data-testid": "count" });
+    this.hint = make("p", { class: "soft" });
+    this.last = make("div", { class: "stack-s", role: "status", "data-testid": "last" }, this.hint);
     this.total = make("p", { class: "total", "aria-live": "polite", "data-testid": "total" });
     this.tenders = TENDERS.map(([tender, key]) => button(texts.word("till-tender", tender), () => pay(counter, tender), { key, look: { cash: "", split: "quiet compact" }[tender] ?? "quiet" }));
     this.tenders[TENDERS.findIndex(([tender]) => tender === "free")].hidden = !counter.till.may("comp");
@@ -47,7 +50,7 @@ export class BasketPanel {
     this.credit = button(t("till-to-credit"), () => giftCards(({ refundToCredit }) => refundToCredit(counter)));
     this.clear = button(t("till-clear"), () => counter.basket.clear(), { key: "Escape" });
     this.element = make("section", { class: "card till-basket", "aria-label": t("till-tickets") },
-      make("div", { class: "row-between" }, make("h2", {}, t("till-tickets")), row(this.add, this.clear)),
+      make("div", { class: "row-between" }, this.heading, row(this.add, this.clear)),
       make("div", { class: "till-lines" }, this.list, this.extras, this.last),
       row(this.types, this.options, this.tenders.at(-1), this.reserve, this.giftCard, this.credit),
       make("div", { class: "stack till-pay" }, this.total, make("div", { class: "till-tenders" }, ...this.tenders.slice(0, 2), this.link, ...this.tenders.slice(2, -1))));
@@ -59,11 +62,13 @@ export class BasketPanel {
     if (!sells || (back && !basket.isExchangeable)) basket.giftCards = [];
     this.list.replaceChildren(
       ...basket.items.map((item) => this.#removable(basket.items, item)),
-      ...(reservation?.places ?? []).map(({ place, kind, price }) => this.#fixed(place, [kind, reservation?.name, reservation?.performanceLabel], price)),
-      ...lines.map((line) => this.#line(line)),
+      ...alike(reservation?.places ?? []).map((group) => this.#fixed(times(group, group[0].place), [group[0].kind, reservation?.name, reservation?.performanceLabel], group[0].price * group.length)),
+      ...(basket.hasSeats ? lines.map((line) => this.#line(line)) : groups(lines, ({ id, concession }) => [id, concession]).map((group) => this.#quantity(group))),
       ...basket.giftCards.map((card) => this.#removable(basket.giftCards, card)),
       ...(back && !sells ? [make("li", {}, aside(t("till-exchange-hint")))] : []),
     );
+    this.heading.textContent = basket.count > 0 ? tickets(basket.count) : t("till-tickets");
+    this.hint.textContent = basket.hasSeats ? t("till-empty") : t("till-empty-quantities");
     this.last.hidden = sells || back !== null;
     if (this.last.hidden) this.forgetReceipt();
     this.clear.disabled = !this.last.hidden && basket.package === null;
@@ -73,7 +78,7 @@ export class BasketPanel {
     this.link.hidden = back !== null || this.reserve.hidden || !this.counter.acceptsLink(performanceIds);
     this.add.hidden = back !== null;
     this.credit.hidden = sells || !back?.tickets.length;
-    this.types.disabled = !this.list.querySelector("select");
+    this.types.disabled = basket.hasSeats && !this.list.querySelector("select");
     this.options.disabled = !sells;
     if (!sells) this.counter.basket.options = {};
     this.#quote();
@@ -87,7 +92,7 @@ export class BasketPanel {
   /** Its keys must not reprint or void the sale of a customer who has left. */
   forgetReceipt() {
     this.#number = undefined;
-    this.last.replaceChildren(make("p", { class: "soft" }, t("till-empty")));
+    this.last.replaceChildren(this.hint);
   }
 
   /** @param {Receipt} receipt */
@@ -125,6 +130,15 @@ export class BasketPanel {
     return make("li", { class: "till-line" }, make("p", { class: "strong" }, line.words), prices.length > 1 ? type : aside(prices[0]?.[1]), remove);
   }
 
+  /** @param {import("./basket.js").Line[]} group the tickets of one area and type */
+  #quantity(group) {
+    const { basket } = this.counter;
+    const title = `${group.length} × ${basket.typeLabel(group[0])}`;
+    const remove = button("×", () => basket.remove(group));
+    remove.ariaLabel = `${t("office-remove")}: ${title}`;
+    return entry(title, [], make("span", { class: "money" }, this.#money(basket.price(group[0]) * group.length)), remove);
+  }
+
   /** @param {object[]} list @param {{title: string, details: string[], price?: number}} item one of the list's entries */
   #removable(list, item) {
     const remove = button("×", () => {
@@ -136,8 +150,8 @@ export class BasketPanel {
   }
 
   #nextType() {
-    const types = [...this.list.querySelectorAll("select")];
-    types[(types.indexOf(document.activeElement) + 1) % types.length].focus();
+    const types = [...this.list.querySelectorAll("select"), ...this.counter.seating.places.querySelectorAll(".stepper input")];
+    types[(types.indexOf(document.activeElement) + 1) % types.length]?.focus();
   }
 
   /** Asks the node for the basket's total. Only the answer to the latest request counts. */
@@ -174,7 +188,11 @@ export class BasketPanel {
     for (const shown of this.#returned) shown.remove();
     this.#returned = [
       ...(back && basket.sells && !isExchange ? [make("li", {}, notice("warn", separateWords(basket)))] : []),
-      ...(back?.tickets ?? []).map((ticket) => this.#fixed(seatLabel(ticket), [t("till-taken-back"), isOnline && isAutomatic && t("till-back-online", { amount: this.#money(ticket.price) })], isOnline ? 0 : 0 - ticket.price)),
+      ...alike(back?.tickets ?? []).map((group) => {
+        const amount = group[0].price * group.length;
+        const online = isOnline && isAutomatic && t("till-back-online", { amount: this.#money(amount) });
+        return this.#fixed(times(group, seatLabel(group[0])), [t("till-taken-back"), group.length > 1 && group[0].kind, online], isOnline ? 0 : 0 - amount);
+      }),
       ...(elsewhere > 0 ? [this.#fixed(t("till-not-paid-out"), [isAutomatic && t("till-back-online", { amount: this.#money(elsewhere) })], elsewhere)] : []),
       ...(back?.booking.owed && !isExchange ? [this.#fixed(t("till-owed"), [back.booking.number], -back.booking.owed)] : []),
     ];

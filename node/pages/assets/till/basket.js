@@ -3,11 +3,12 @@
 import { mistake } from "../office/forms.js";
 import { seatLabel } from "../office/seat-kinds.js";
 import { t } from "../texts.js";
+import { tally } from "./tally.js";
 
 /** @import { Booking, Package, Performance, Place, Quote, Reservation, Ticket } from "../office/shapes.js" */
 /** @typedef {Place & {concession: string}} Line */
 /** @typedef {{performance_id?: string}} Seats a selection or reservation, as the API takes it */
-/** @typedef {{title: string, details: string[], price: number, package?: ?Package, reservation?: ?Reservation, sale?: Seats | Seats[], card?: object}} BasketItem */
+/** @typedef {{title: string, details: string[], price: number, count?: number, package?: ?Package, reservation?: ?Reservation, sale?: Seats | Seats[], card?: object}} BasketItem */
 
 export class Basket {
   /** @type {Performance | undefined} */
@@ -70,6 +71,20 @@ export class Basket {
     return this.reservation?.performance_id ?? this.date?.id;
   }
 
+  get hasSeats() {
+    return this.date?.has_seats ?? true;
+  }
+
+  /** The price of the default ticket type. */
+  get usualPrice() {
+    return (this.package ?? this.date)?.prices[0];
+  }
+
+  /** The number of tickets to sell. */
+  get count() {
+    return sum(this.allItems().map((item) => item.count ?? 0));
+  }
+
   /** The price types of a place, the usual one first. @param {Place} place */
   prices(place) {
     return (this.package ?? this.date)?.prices.filter((price) => price.price_category === place.category) ?? [];
@@ -77,7 +92,18 @@ export class Basket {
 
   /** @param {Line} line */
   price(line) {
-    return this.prices(line).find((price) => price.concession === line.concession)?.amount ?? 0;
+    return this.#priceOf(line)?.amount ?? 0;
+  }
+
+  /** Names a line's ticket type, and its area if the performance sells several categories or the basket has several areas. @param {Line} line */
+  typeLabel(line) {
+    const needsArea = this.lines.some(({ id }) => id !== line.id) || this.date.prices.some((price) => price.price_category !== line.category);
+    return [this.#priceOf(line)?.concession_name, needsArea && line.words].filter(Boolean).join(", ");
+  }
+
+  /** @param {Line} line */
+  #priceOf(line) {
+    return this.prices(line).find((price) => price.concession === line.concession);
   }
 
   /** The amount that the till pays out or credits to an invoice. Until the quote arrives, it is an estimate. */
@@ -105,12 +131,13 @@ export class Basket {
   /** The items, followed by the selected seats. @returns {BasketItem[]} */
   allItems(options = this.options, performance = "") {
     if (!this.hasSelection) return this.items;
-    const places = this.reservation?.places ?? this.lines.map((line) => ({ place: line.words, price: this.price(line) }));
+    const places = this.reservation?.places ?? this.lines.map((line) => ({ place: this.hasSeats ? line.words : this.typeLabel(line), price: this.price(line) }));
     const offer = this.reservation ? null : this.package;
     return [...this.items, {
       title: offer?.name ?? performance,
-      details: [offer?.min_events ? performance : "", ...places.map(seatLabel)],
+      details: [offer?.min_events ? performance : "", ...tally(places.map(seatLabel))],
       price: sum(places.map(({ price }) => price)),
+      count: places.length,
       package: offer,
       reservation: this.reservation,
       sale: { ...this.#seats(), ...(offer ? {} : options) },
@@ -152,11 +179,11 @@ export class Basket {
     return this.sells || (this.back !== null && tender === "cash");
   }
 
-  /** Chooses these places instead; the nth keeps the price type of the nth before. @param {Place[]} places @param {?string} wish */
+  /** Chooses these places instead; the nth keeps its own price type, or else that of the nth before. @param {(Place & Partial<Line>)[]} places @param {?string} wish */
   choose(places, wish) {
     this.lines = places.map((place, nth) => {
       const prices = this.prices(place);
-      return { ...place, concession: (prices.find((price) => price.concession === this.lines[nth]?.concession) ?? prices[0])?.concession };
+      return { ...place, concession: (prices.find((price) => price.concession === (place.concession ?? this.lines[nth]?.concession)) ?? prices[0])?.concession };
     });
     [this.wish, this.reservation] = [wish, null];
     this.onChange();
@@ -177,7 +204,8 @@ export class Basket {
     if (!isPlain) {
       this.items.push({
         title: reservation.package_name ?? reservation.name,
-        details: parts.flatMap(({ places }, nth) => [performances[nth], ...places.map(seatLabel)]),
+        details: parts.flatMap(({ places }, nth) => [performances[nth], ...tally(places.map(seatLabel))]),
+        count: sum(parts.map(({ places }) => places.length)),
         price: sum(parts.flatMap(({ places }) => places.map(({ price }) => price))),
         package: null,
         reservation,

@@ -3,7 +3,7 @@
 import { make } from "../elements.js";
 import { bookingNotes } from "../office/booking-notes.js";
 import { allPages, dateWords, when } from "../office/dates.js";
-import { aside, button, check, closeDialogs, dialog, entry, field, mistake, notice, permissionNeeded } from "../office/forms.js";
+import { aside, button, check, closeDialogs, dialog, entry, field, mistake, notice, permissionNeeded, row } from "../office/forms.js";
 import { compareSeats, seatLabel } from "../office/seat-kinds.js";
 import { language, t, texts } from "../texts.js";
 import { money, tickets } from "../words.js";
@@ -13,6 +13,9 @@ import { askSeatMove } from "./seat-move.js";
 
 /** @import { Booking, Matches, Performance, PurchaseItem, Ticket } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
+
+/** A booking with more tickets has a button that selects all. */
+const TICKED_BY_HAND_MAX = 4;
 
 /**
  * Reads a page of search results, and adds the description of its performance to each.
@@ -42,7 +45,7 @@ export async function printDoorList({ connection, office }, date) {
   const table = (/** @type {{cells: string[]}[]} */ listed) => {
     const body = make("tbody");
     for (const { cells } of listed) body.append(line("td", cells));
-    return make("table", {}, make("thead", {}, line("th", ["", t("office-name"), t("till-place"), t("till-booking"), t("till-note")])), body);
+    return make("table", {}, make("thead", {}, line("th", ["", t("office-name"), date.has_seats ? t("till-place") : t("till-tickets"), t("till-booking"), t("till-note")])), body);
   };
   document.querySelector(".door-list")?.remove();
   document.body.append(make("div", { class: "door-list" },
@@ -98,11 +101,21 @@ export function showBooking(counter, booking) {
     if (chosen.length === 0) throw mistake(t("till-tick"));
     takeBack(chosen);
   };
+  const changeDate = () => {
+    const open = booking.tickets.filter((_, nth) => !boxes[nth].control.disabled);
+    const ticked = booking.tickets.filter((_, nth) => boxes[nth].control.checked);
+    const chosen = ticked.length > 0 ? ticked : open.filter((ticket) => ticket.entries === 0);
+    if (chosen.length === 0) throw mistake(t("till-tick"));
+    takeBack(chosen);
+    counter.seating.askDate(chosen.map(({ place_id: id, concession }) => ({ id, concession })));
+  };
+  const tickAll = button(t("till-tick-all"), () => boxes.forEach(({ control }) => (control.checked = !control.disabled)));
   const items = severalItems(booking);
   const isOneOfDates = !booking.card_product && items.filter((item) => item.seats.length > 0).length > 1;
   const actions = [
     button(isOneOfDates ? t("till-hand-out-date") : t("till-hand-out"), () => counter.ring("handouts", { booking_id: booking.id }), { look: "" }),
     button(isOneOfDates ? t("till-take-back-date") : t("till-take-back"), takeChosen, { look: "quiet" }),
+    mayReturn && !booking.card_product ? button(t("till-change-date"), changeDate, { look: "quiet" }) : null,
     booking.purchase_details?.seat_move && till.may("refund") ? button(t("till-move"), () => askSeatMove(counter, booking), { look: "quiet" }) : null,
     button(t("till-note"), () => leaveNote(counter, booking), { look: "quiet" }),
   ];
@@ -129,7 +142,7 @@ export function showBooking(counter, booking) {
     booking.note ? notice("", booking.note) : null,
     ...bookingNotes(booking, t("door-add-ons")).map((text) => notice("", text)),
     booking.owed > 0 ? notice("warn", `${t("till-owed")}: ${money(booking.owed, booking.currency)}`, till.may("refund") ? button(t("till-pay-out"), () => takeBack([])) : null) : null,
-    make("div", { class: "stack-s" }, ...boxes, aside(mayReturn && hasValid && t("till-tick"), missing && permissionNeeded(missing))),
+    make("div", { class: "stack-s" }, mayReturn && hasValid && boxes.length > TICKED_BY_HAND_MAX ? row(tickAll) : null, ...boxes, aside(mayReturn && hasValid && t("till-tick"), missing && permissionNeeded(missing))),
     opened ? null : purchaseMoney(booking),
   ], { isWide: true, others: hasValid ? actions : [] });
   // The list follows the buttons, so that they stay on the first screen with the item that they act on.

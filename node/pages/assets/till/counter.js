@@ -2,7 +2,7 @@
 
 import { Refused } from "../api.js";
 import { make } from "../elements.js";
-import { when } from "../office/dates.js";
+import { isSameDay, when } from "../office/dates.js";
 import { nextDate } from "../office/next-date.js";
 import { aside, attempt, button, closeDialogs, explain, faults, mistake, notice } from "../office/forms.js";
 import { t, texts } from "../texts.js";
@@ -25,12 +25,17 @@ export class Counter {
   isRinging = false;
   /** @type {boolean | undefined} */
   #isOpen;
+  /** The next performance when the till was last idle. @type {Performance | undefined} */
+  #next;
+  /** How far the ledger's time is ahead of this browser's, in milliseconds. */
+  #clockOffsetMs;
   search = preload(import("./search.js"));
 
   /** @param {import("./till.js").Till} till @param {Performance[]} dates */
   constructor(till, dates) {
     this.till = till;
     this.dates = dates;
+    this.#clockOffsetMs = till.office.now_ms - Date.now();
     this.basket = new Basket();
     this.basket.mayExchange = (booking) => till.may("refund") && !till.awaitsCard(booking.id);
     this.seating = new Seating(this);
@@ -59,16 +64,53 @@ export class Counter {
     const demoLink = demo ? [" ", make("a", { href: "/demo", "data-testid": "demo-link" }, demo)] : [];
     const testNotice = testMode ? [make("p", { class: "test-mode", "data-testid": "sandbox-notice" }, testMode, ...demoLink)] : [];
     document.body.replaceChildren(make("main", { class: "till" }, ...testNotice, bar, this.troubles, this.notices, this.desk));
-    till.onChange = () => this.#showTill();
+    till.onChange = () => {
+      this.#showTill();
+      this.#advance();
+    };
     basket.onChange = () => {
       this.panel.show();
       this.seating.mark();
     };
-    basket.date = dates.find(({ id }) => id === kept(`date.${state.id}`)) ?? nextDate(office, dates);
+    this.#next = this.nextDate();
+    const chosen = dates.find(({ id }) => id === kept(`date.${state.id}`));
+    basket.date = chosen && this.isCurrentDay(chosen) && !this.#isOvertaken(chosen) ? chosen : this.#next;
     await attempt(this.desk, () => this.#carryOut(till.connection.resume(state.id), false));
     this.#showTill();
     listenToKeys(() => this.panel.usualTender());
     till.watch();
+  }
+
+  /** The performance that a customer without other wishes gets now. */
+  nextDate() {
+    return nextDate({ now_ms: Date.now() + this.#clockOffsetMs }, this.dates);
+  }
+
+  /** Whether a performance is on the day of the next one. @param {Performance} date */
+  isCurrentDay(date) {
+    return isSameDay(this.till.office, date, this.nextDate() ?? date);
+  }
+
+  /** Empties the basket for the next customer, who must not get another day by accident. */
+  endSale() {
+    const { basket } = this;
+    const date = basket.homeDate ?? basket.date;
+    if (date && !this.isCurrentDay(date)) basket.homeDate = this.nextDate();
+    basket.clear();
+  }
+
+  /** Moves an idle till on once time has overtaken its performance. A later one that the clerk chose stays. */
+  #advance() {
+    const { basket } = this;
+    if (!this.#isOpen || basket.sells || basket.back || basket.package || this.isRinging || document.querySelector("dialog[open]")) return;
+    const before = this.#next;
+    this.#next = this.nextDate();
+    if (this.#next && this.#next.id !== before?.id && (!basket.date || this.#isOvertaken(basket.date))) this.seating.open(this.#next);
+  }
+
+  /** @param {Performance} date */
+  #isOvertaken(date) {
+    return Date.parse(date.starts_at) < Date.parse(this.#next.starts_at);
   }
 
   /** Without a gateway, a payment link needs a bank transfer for each performance. @param {(string | undefined)[]} performanceIds */
@@ -107,7 +149,7 @@ export class Counter {
       if (error.code !== "unanswered") throw error;
       // Pressing the button once more would be another sale.
       closeDialogs();
-      this.basket.clear();
+      this.endSale();
       this.panel.forgetReceipt();
       this.tell("bad", explain(error));
     } finally {
@@ -123,7 +165,7 @@ export class Counter {
     const taken = "places" in answer ? answer : answer.sold;
     if ("places" in answer || answer.tender) {
       closeDialogs();
-      this.basket.clear();
+      this.endSale();
     }
     if ("places" in answer || answer.kind === "closing") this.panel.forgetReceipt();
     // A collected reservation may be for another performance in the same hall.

@@ -20,7 +20,7 @@ export function listenToKeys(usual) {
   document.addEventListener("keydown", (event) => {
     // An Enter that is held down would confirm the dialog that it opens.
     if (event.repeat && event.key === "Enter") event.preventDefault();
-    if ((event.defaultPrevented && event.key !== "Escape") || !isPlain(event) || !takesShortcuts()) return;
+    if ((event.defaultPrevented && event.key !== "Escape") || !isPlain(event) || !takesShortcuts(event.key)) return;
     const isUsual = event.key === "Enter" && !topDialog() && !document.activeElement?.matches("button, a");
     const pressed = isUsual ? usual() : buttonFor(event.key);
     if (!pressed) return;
@@ -36,7 +36,7 @@ function siftLetters() {
   const release = () => {
     for (const letter of held.splice(0)) {
       // Unlike setting a value, this minds the selection and the length of any type of field.
-      if (typedInto()) document.execCommand("insertText", false, letter);
+      if (!takesShortcuts(letter)) document.execCommand("insertText", false, letter);
       else buttonFor(letter)?.click();
     }
   };
@@ -60,7 +60,7 @@ function siftLetters() {
         field.value = before;
         field.dispatchEvent(new Event("input", { bubbles: true }));
       }
-    } else if (isLetter && (held.length > 0 || (takesShortcuts() && buttonFor(event.key)))) {
+    } else if (isLetter && (held.length > 0 || (takesShortcuts(event.key) && buttonFor(event.key)))) {
       event.preventDefault();
       held.push(event.key);
       timer = window.setTimeout(release, GAP_MS);
@@ -76,8 +76,10 @@ function isPlain(event) {
   return Boolean(event.key) && !(event.repeat || event.ctrlKey || event.metaKey || event.altKey);
 }
 
-function takesShortcuts() {
-  return !typedInto() && !kept("keyless");
+/** A quantity takes only digits, so the other keys stay shortcuts there. @param {string} key */
+function takesShortcuts(key) {
+  const field = typedInto();
+  return (!field || (field.matches(".stepper input") && !/\d/.test(key))) && !kept("keyless");
 }
 
 function typedInto() {

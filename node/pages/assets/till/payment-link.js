@@ -22,7 +22,7 @@ export function askForBasketLink(counter) {
   if (items.some((item) => item.card)) throw mistake(t("till-link-no-cards"));
   if (basket.giftCards.length > 0) throw mistake(t("till-link-no-card-payment"));
   if (items.some((item) => item.package !== offer || item.reservation !== reservation)) throw mistake(t("till-link-separately"));
-  const clear = () => basket.clear();
+  const clear = () => counter.endSale();
   if (reservation) return askForLink(counter, reservation, clear);
   const ticketsOf = (/** @type {{id: string, concession: string}[]} */ seats) => seats.map(({ id, concession }) => `${id} ${concession}`).sort().join();
   if (offer?.renewal && ticketsOf(basket.lines) !== ticketsOf(offer.renewal.seats)) throw mistake(t("till-link-other-seats"));

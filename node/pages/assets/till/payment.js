@@ -19,6 +19,7 @@ import { returnWarnings, voidWarnings } from "./returns.js";
 
 /** A customer who types a PIN takes longer than the node waits at a time: some two minutes in all. */
 const ASKS_MAX = 24;
+const NAME_CHARS_MAX = 100;
 
 /** The amount that the clerk sees. The node rings up no other: if it comes to another, that is shown, to be confirmed. */
 class Due {
@@ -140,7 +141,7 @@ export function pay(counter, tender) {
     ...(basket.back ? returnWarnings(counter.till, basket.back.booking, basket.back.tickets) : []),
     cardPart,
     ...((tender === "cash" && due.amount > 0) || cardPart ? cashGiven(due) : []),
-    note && basket.sells ? field(note, "note", { required: true, maxlength: 300 }) : null,
+    note && basket.sells ? field(note, "note", { required: true, maxlength: 300, value: tender === "invoice" && basket.back?.booking.invoice_recipient?.replaceAll("\n", ", ") }) : null,
     basket.back && reasonField(texts.word("till-kind", basket.sells ? "exchange" : "return")),
     customer,
   ], {
@@ -152,7 +153,10 @@ export function pay(counter, tender) {
       if (wasExchange && !basket.isExchange(tender)) throw mistake(t("till-read-warning"));
       const given = values.given === undefined ? undefined : amountOf(values.given, currency);
       if (given !== undefined && given < due.cash) throw mistake(t("till-too-little", { amount: money(due.cash - given, currency) }));
-      return due.ring(counter, { ...basket.trade(values, customer.hidden ? {} : fields.read()), is_exchange: basket.isExchange(tender), tender, given, card: card(), note: values.note });
+      const buyer = customer.hidden ? {} : fields.read();
+      // The till and the door find a group by its name, which begins the invoice's recipient.
+      if (tender === "invoice" && basket.sells) buyer.name ??= values.note.split(",")[0].trim().slice(0, NAME_CHARS_MAX) || undefined;
+      return due.ring(counter, { ...basket.trade(values, buyer), is_exchange: basket.isExchange(tender), tender, given, card: card(), note: values.note });
     },
   });
   asking.dataset.ofBasket = "";

@@ -8,6 +8,7 @@ import { seatLabel } from "../office/seat-kinds.js";
 import { language, t } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { amountField, amountOf } from "./drawer.js";
+import { alike, groups, tally, times } from "./tally.js";
 
 /** @import { CardBalance, Item, Quote, Receipt } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
@@ -65,14 +66,23 @@ export function receiptLines({ dates, till }, receipt) {
     const date = parts.length > 1 && dates.find(({ id }) => id === performance);
     return date ? make("p", { class: "small strong" }, dateWords(till.office, date)) : null;
   };
-  const items = parts.flatMap((traded) => (traded?.items ?? []).flatMap((item, nth) => [
-    nth === 0 ? heading(traded.performance_id) : null,
-    priced(item.kind === "ticket" && traded.places[item.ticket] ? seatLabel(traded.places[item.ticket]) : itemName(item), item.list_price),
-    item.discount > 0 ? priced((item.kind === "ticket" && item.name) || t("till-discount"), -item.discount) : null,
-  ]));
+  const items = parts.flatMap((traded) => {
+    const placeOf = (/** @type {Item} */ item) => item.kind === "ticket" && traded.places[item.ticket];
+    const same = groups(traded?.items ?? [], (item) => [placeOf(item)?.place_id, placeOf(item)?.kind, itemName(item), item.list_price, item.discount]);
+    return same.flatMap((group, nth) => {
+      const [item] = group;
+      const place = placeOf(item);
+      const name = place ? (group.length > 1 ? place.kind : seatLabel(place)) : itemName(item);
+      return [
+        nth === 0 ? heading(traded.performance_id) : null,
+        priced(times(group, name), item.list_price * group.length),
+        item.discount > 0 ? priced((place && item.name) || t("till-discount"), -item.discount * group.length) : null,
+      ];
+    });
+  });
   return [
-    ...(sold && returned ? returned.places.map((seat) => priced(`${t("till-taken-back")}: ${seatLabel(seat)}`, 0 - seat.price)) : []),
-    ...(items.length > 0 ? items : (sold?.places ?? []).map((seat) => aside(seatLabel(seat)))),
+    ...(sold && returned ? alike(returned.places).map((group) => priced(`${t("till-taken-back")}: ${times(group, seatLabel(group[0]))}`, 0 - group[0].price * group.length)) : []),
+    ...(items.length > 0 ? items : tally((sold?.places ?? []).map(seatLabel)).map((label) => aside(label))),
     ...taxLines(parts.length === 1 ? (parts[0]?.tax ?? []) : [], currency),
     giftCards ? priced(t("till-sum-gift-cards"), -giftCards) : null,
     ...(receipt.balances ?? []).map((state) => aside(t("till-gift-ending", { suffix: state.suffix }), balanceLabel(state))),

@@ -52,8 +52,7 @@ export async function renew(counter, offer, renewal) {
   await startItem(counter, { ...offer, renewal });
   const map = counter.seating.source;
   if (!(map instanceof HallMap)) return;
-  basket.lines = renewal.seats.map((seat) => ({ ...map.place(seat.id), concession: seat.concession }));
-  basket.choose(basket.lines, null);
+  basket.choose(renewal.seats.map((seat) => ({ ...map.place(seat.id), concession: seat.concession })), null);
 }
 
 /** @param {Counter} counter @param {Package} offer */

@@ -6,6 +6,7 @@ import { t, texts } from "../texts.js";
 import { digitsOf, money } from "../words.js";
 import { readAmount } from "./amounts.js";
 import { amountField, amountOf } from "./drawer.js";
+import { tally } from "./tally.js";
 
 /** @import { Booking, PurchaseItem } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
@@ -29,7 +30,7 @@ export function severalItems(booking) {
 export function purchaseItems(booking, open) {
   const items = severalItems(booking).map((item) => entry(
     item.label,
-    [item.state_text, ...item.seats, item.invoice_due > 0 && invoiceWords(item.invoice_due, booking), item.refund_owed > 0 && `${t("till-owed")}: ${money(item.refund_owed, booking.currency)}`],
+    [item.state_text, ...tally(item.seats), item.invoice_due > 0 && invoiceWords(item.invoice_due, booking), item.refund_owed > 0 && `${t("till-owed")}: ${money(item.refund_owed, booking.currency)}`],
     item.booking_id === booking.id ? aside(t("till-booking-open")) : button(t("till-open-booking", { number: item.number }), () => open(item)),
   ));
   return make("div", { class: "stack-s", "data-testid": "purchase-items" }, make("h3", {}, t("till-purchase-items")), lines(items, ""));

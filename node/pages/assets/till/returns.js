@@ -18,8 +18,11 @@ export function returnWarnings(till, booking, tickets) {
   const warnings = [];
   const count = tickets.filter((ticket) => ticket.entries > 0).length;
   if (count > 0) {
-    warnings.push(notice("warn", t("till-used-warning", { count })));
-    warnings.push(till.may("return_used") ? check(t("till-free-used-seats"), "freeSeats") : notice("bad", permissionNeeded("return_used")));
+    // The id of an area ends in "a" and its number.
+    const hasSeats = tickets.some((ticket) => !/-a\d+$/.test(ticket.place_id));
+    warnings.push(notice("warn", hasSeats ? t("till-used-warning", { count }) : t("till-used-warning-no-seats", { count })));
+    if (!till.may("return_used")) warnings.push(notice("bad", permissionNeeded("return_used")));
+    else if (hasSeats) warnings.push(check(t("till-free-used-seats"), "freeSeats"));
   }
   const price = tickets.reduce((total, ticket) => total + ticket.price, 0);
   if (booking.payout === "bank_transfer" && price > booking.invoice_due) warnings.push(notice("warn", t("till-invoice-paid")));

@@ -10,7 +10,7 @@ import { askForRenewalLink } from "./payment-link.js";
 import { renew } from "./products.js";
 import { reservationEntry } from "./reservations.js";
 
-/** @import { Matches, Package, Place, Reservation, Subscriber } from "../office/shapes.js" */
+/** @import { Booking, Matches, Package, Place, Reservation, Subscriber } from "../office/shapes.js" */
 /** @import { Counter } from "./counter.js" */
 
 /** Results per request. */
@@ -24,7 +24,7 @@ const CODE_CHARS_MIN = 16;
 /** Finds purchases in all performances, starting with the selected one. Without search words, lists its bookings. @param {Counter} counter */
 export function findBookings(counter) {
   const { basket: { date } } = counter;
-  const search = field(t("till-find-what"), "q", { hint: t("till-find-hint") });
+  const search = field(counter.basket.hasSeats ? t("till-find-what") : t("till-find-what-no-seats"), "q", { hint: t("till-find-hint") });
   const typed = () => search.querySelector("input").value.trim();
   const found = make("div", { class: "stack-s", "data-testid": "found" });
   let searches = 0;
@@ -100,9 +100,15 @@ function results(counter, pages, changed) {
   const links = new Set();
   // One entry stands for all reservations of a payment link, except those of canceled performances.
   const isFirstOfLink = (/** @type {Reservation} */ { id, linked = [] }) => !linked.some((part) => part.id === id) || (!links.has(linked[0].id) && links.add(linked[0].id));
+  const bookings = [...pages.flatMap((page) => page.items), ...similar];
+  // A subscription and its added dates are found separately. The first one with valid tickets stands for all.
+  const isFirstOfPurchase = (/** @type {Booking} */ booking) => {
+    const same = bookings.filter((other) => (other.purchase_details ?? other).id === (booking.purchase_details ?? booking).id);
+    return booking === (same.find((other) => other.tickets.some((ticket) => ticket.is_valid)) ?? same[0]);
+  };
   const entries = (/** @type {Pick<Matches, "items" | "reservations">} */ { reservations, items }) => [
     ...reservations.filter(isFirstOfLink).map((reservation) => reservationEntry(counter, reservation, changed)),
-    ...items.map((booking) => bookingEntry(counter, booking)),
+    ...items.filter(isFirstOfPurchase).map((booking) => bookingEntry(counter, booking)),
   ];
   const exact = pages.flatMap(entries);
   const section = (/** @type {string} */ id, /** @type {string} */ title, /** @type {HTMLElement[]} */ list) => (list.length > 0 ? make("section", { class: "stack-s", "data-testid": id }, make("h3", {}, title), lines(list, "")) : null);

@@ -1,26 +1,25 @@
 /** The date that is sold and its places: on the live map at the venue's own office, from its stock at a branch. */
 
 import { make } from "../elements.js";
-import { datesOf, dateWords, formatStart } from "../office/dates.js";
-import { button, dialog, explain, field, mistake, notice, row, select } from "../office/forms.js";
+import { datesOf, formatStart } from "../office/dates.js";
+import { button, explain, mistake, notice, row, select } from "../office/forms.js";
 import { HallMap } from "../office/hall-map.js";
 import { t } from "../texts.js";
 import { list } from "../words.js";
 import { keep } from "./connection.js";
-import { matching } from "./matching.js";
+import { preload } from "./preload.js";
 
-/** @import { Package, Performance, Place } from "../office/shapes.js" */
+/** @import { Office, Package, Performance, Place } from "../office/shapes.js" */
+/** @import { Quantities, Wanted } from "./quantities.js" */
 /** @import { Stock } from "./stock.js" */
 
-/** More dates are found by typing. */
-const DATES_SHOWN = 30;
-
 export class Seating {
-  /** @type {HallMap | Stock | undefined} */
+  /** @type {HallMap | Quantities | Stock | undefined} */
   source;
   /** The performance and package that the seat map was opened for. @type {{id?: string, offer: ?Package} | undefined} */
   #opened;
   #openings = 0;
+  #picker = preload(import("./date-picker.js"));
 
   /** @param {import("./counter.js").Counter} counter */
   constructor(counter) {
@@ -30,16 +29,21 @@ export class Seating {
     this.where.ariaLabel = t("till-where");
     this.places = make("div", { class: "till-places" });
     // Who points at a seat and then presses Enter wants to take the money, not to pick that seat again.
-    this.places.addEventListener("click", (/** @type {MouseEvent} */ event) => event.detail > 0 && counter.panel.usualTender()?.focus({ preventScroll: true }));
+    this.places.addEventListener("click", (/** @type {MouseEvent} */ event) => event.detail > 0 && !(event.target instanceof HTMLInputElement) && counter.panel.usualTender()?.focus({ preventScroll: true }));
     const digits = [..."123456789"].map((key) => button(key, () => this.#best(Number(key)), { key, look: "quiet" }));
+    this.digitsLabel = make("span", { class: "small strong", id: "digits-label" });
     this.element = make("div", { class: "till-seating" },
       button(this.date, () => this.askDate(), { key: "D", look: "quiet option" }),
-      row(make("div", { class: "till-best", role: "group", "aria-label": t("till-best") }, make("span", { class: "small strong" }, t("till-best")), ...digits), this.where),
+      row(make("div", { class: "till-best", role: "group", "aria-labelledby": "digits-label" }, this.digitsLabel, ...digits), this.where),
       this.places);
   }
 
-  /** Shows a date. What is being given back stays in the basket, to be exchanged. @param {Performance | undefined} date */
-  async open(date) {
+  /**
+   * Shows a date. What is being given back stays in the basket, to be exchanged.
+   * @param {Performance | undefined} date
+   * @param {Wanted[]} [wanted] the tickets to select if it has no seats
+   */
+  async open(date, wanted = []) {
     const { basket, till } = this.counter;
     const opening = ++this.#openings;
     this.stop();
@@ -47,17 +51,19 @@ export class Seating {
     const series = basket.package?.min_events ? null : basket.package;
     basket.date = date;
     basket.choose([], null);
-    this.date.replaceChildren(date ? this.#label(date, basket.package) : t("office-no-dates"));
+    this.date.replaceChildren(date ? dateLabel(till.office, date, basket.package) : t("office-no-dates"));
+    this.digitsLabel.textContent = basket.hasSeats ? t("till-best") : basket.usualPrice?.concession_name;
+    this.where.hidden = !basket.hasSeats;
     this.where.replaceChildren(new Option(t("till-anywhere"), ""));
     this.places.replaceChildren(date?.is_cancelled ? notice("warn", t("till-called-off-words")) : "");
     if (!date || date.is_cancelled) return;
     const on = {
       pick: (/** @type {Place} */ place) => this.#pick(place), pickTaken: (/** @type {Place} */ place) => (basket.isKept(place.id) ? this.#pick(place) : this.counter.search(({ showSeatOwner }) => showSeatOwner(this.counter, place))),
-      change: () => this.dropGone(), reset: () => this.open(date),
+      change: () => this.dropGone(), reset: () => this.open(date, basket.lines),
     };
     try {
       const source = till.office.branch === null
-        ? new HallMap(series ? null : date.id, await till.connection.read(`/v1/performances/${date.id}/seats`), on)
+        ? await this.#readHall(date, Boolean(series), on)
         : await (await import("./stock.js")).Stock.read(till, date, on);
       const others = await Promise.all((series?.performance_ids.slice(1) ?? []).map((id) => till.connection.read(`/v1/performances/${id}/seats`)));
       if (opening !== this.#openings) return;
@@ -66,9 +72,17 @@ export class Seating {
       this.where.append(...source.wishes().map(([value, words]) => new Option(words, value)));
       source.start();
       if (source instanceof HallMap) source.excludeTaken(others);
+      if ("refill" in source) /** @type {Quantities} */ (source).refill(wanted);
     } catch (error) {
       if (opening === this.#openings) this.places.replaceChildren(notice("bad", explain(error), button(t("try-again"), on.reset)));
     }
+  }
+
+  /** @param {Performance} date @param {boolean} isSeries @param {import("../office/hall-map.js").Listeners} on @returns {Promise<HallMap | Quantities>} */
+  async #readHall({ id }, isSeries, on) {
+    const seats = await this.counter.till.connection.read(`/v1/performances/${id}/seats`);
+    const live = isSeries ? null : id;
+    return seats.seats.length > 0 ? new HallMap(live, seats, on) : new (await import("./quantities.js")).Quantities(live, seats, on, this.counter);
   }
 
   stop() {
@@ -101,9 +115,13 @@ export class Seating {
   /** @param {number} quantity */
   #best(quantity) {
     if (!this.source) return;
-    const places = this.source.best(quantity, this.where.value);
-    this.counter.basket.choose(places, this.where.value);
-    if (places.length === 0) throw mistake(this.source.best(1, this.where.value).length > 0 ? t("till-none-together") : t("till-none-left"));
+    if ("setType" in this.source) {
+      this.source.setType(this.counter.basket.usualPrice?.concession, quantity);
+    } else {
+      const places = this.source.best(quantity, this.where.value);
+      this.counter.basket.choose(places, this.where.value);
+      if (places.length === 0) throw mistake(this.source.best(1, this.where.value).length > 0 ? t("till-none-together") : t("till-none-left"));
+    }
     this.counter.panel.usualTender()?.focus({ preventScroll: true });
   }
 
@@ -119,28 +137,17 @@ export class Seating {
     else basket.choose([...basket.lines, place], null);
   }
 
-  askDate() {
-    const { counter } = this;
-    const { office, state } = counter.till;
-    const [search, found] = [field(t("till-date-search"), "q", { oninput: () => show() }), make("div", { class: "stack-s" })];
-    const choice = counter.basket.package?.min_events ? counter.basket.package : null;
+  /** @param {Wanted[]} [wanted] tickets without seats to select at the new date; by default, those that are selected now */
+  askDate(wanted) {
+    const { basket, till } = this.counter;
+    const choice = basket.package?.min_events ? basket.package : null;
     const choose = (/** @type {Performance} */ date) => {
-      asking.close();
-      if (!counter.basket.homeDate) keep(`date.${state.id}`, date.id);
-      if (!choice) counter.basket.package = null;
-      this.open(date);
+      if (!basket.homeDate) keep(`date.${till.state.id}`, this.counter.isCurrentDay(date) ? date.id : null);
+      const tickets = wanted ?? (basket.package === choice ? basket.lines : []);
+      basket.package = choice;
+      this.open(date, tickets);
     };
-    const show = () => {
-      const query = search.querySelector("input").value;
-      const offered = counter.dates.filter(({ id }) => !choice || choice.performance_ids.includes(id));
-      const dates = matching(offered, query, (date) => dateWords(office, date));
-      found.replaceChildren(...dates.slice(0, DATES_SHOWN).map((date) => button(this.#label(date), () => choose(date), { look: "quiet option" })));
-      if (dates.length === 0) found.append(t("till-nothing-found"));
-    };
-    const asking = dialog(t("office-date"), [search, found], { isWide: true });
-    asking.addEventListener("submit", () => found.querySelector("button")?.click());
-    show();
-    this.readDates().then((hasChanged) => hasChanged && show());
+    return this.#picker(({ pickDate }) => pickDate(this.counter, choice, choose));
   }
 
   /** Takes in dates and prices that changed since the page was loaded; tells whether any did. */
@@ -152,14 +159,14 @@ export class Seating {
     if (JSON.stringify(dates) === JSON.stringify(counter.dates)) return false;
     counter.dates = dates;
     basket.date = dates.find(({ id }) => id === basket.date?.id) ?? basket.date;
-    if (basket.date) this.date.replaceChildren(this.#label(basket.date, basket.package));
+    if (basket.date) this.date.replaceChildren(dateLabel(till.office, basket.date, basket.package));
     basket.onChange();
     return true;
   }
+}
 
-  /** @param {Performance} date @param {?Package} [offer] */
-  #label(date, offer) {
-    const details = [offer?.renewal?.name, offer && date.title, formatStart(this.counter.till.office, date.starts_at), date.hall, date.is_cancelled && t("till-called-off")];
-    return make("span", { class: "till-date" }, make("b", {}, offer?.name ?? date.title), " ", make("span", { class: "soft" }, details.filter(Boolean).join(" · ")));
-  }
+/** @param {Office} office @param {Performance} date @param {?Package} [offer] @returns {HTMLElement} */
+export function dateLabel(office, date, offer) {
+  const details = [offer?.renewal?.name, offer && date.title, formatStart(office, date.starts_at), date.hall, date.is_cancelled && t("till-called-off")];
+  return make("span", { class: "till-date" }, make("b", {}, offer?.name ?? date.title), " ", make("span", { class: "soft" }, details.filter(Boolean).join(" · ")), " ");
 }
