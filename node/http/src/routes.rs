@@ -523,6 +523,7 @@ routes! {
     POST   "/v1/purchases"                                        HoldId   Holder                      Usual Small Api  1 Order  NoStore Off    => PURCHASES;
     GET    "/v1/bookings/{id}"                                    Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.view") => BOOKING;
     PATCH  "/v1/bookings/{id}"                                    Id       SignedIn(EditOrders)        Usual Small Api  1 Never  NoStore Change("bookings.update") => BOOKING_PATCH;
+    PATCH  "/v1/bookings/{id}/attendees"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.attendees.update") => BOOKING_ATTENDEES;
     POST   "/v1/bookings/{id}/cancellation"                       Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.cancellation.create") needs Refund => BOOKING_CANCELLATION;
     POST   "/v1/bookings/{id}/purchase-cancellation"              Id       SignedIn(Refund)            Usual Small Api  1 Never  NoStore Change("bookings.purchase-cancellation.create") needs Refund => BOOKING_PURCHASE_CANCELLATION;
     POST   "/v1/bookings/{id}/exchanges"                          Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.exchanges.create") needs ServeBuyers => BOOKING_EXCHANGES;
@@ -612,6 +613,8 @@ routes! {
     POST   "/support/orders/{id}/transfer"                        Id       Support                     Usual Small Page 1 Never  NoStore Change("bookings.transfer.submit") => SUPPORT_ORDER_TRANSFER_POST;
     GET    "/support/orders/{id}/answers"                         Id       Support                     Usual Small Page 1 Never  NoStore Read("bookings.answers.view") => SUPPORT_ORDER_ANSWERS;
     POST   "/support/orders/{id}/answers"                         Id       Support                     Usual Small Page 1 Never  NoStore Change("bookings.answers.submit") => SUPPORT_ORDER_ANSWERS_POST;
+    GET    "/support/orders/{id}/attendees"                       Id       Support                     Usual Small Page 1 Never  NoStore Read("bookings.attendees.view") => SUPPORT_ORDER_ATTENDEES;
+    POST   "/support/orders/{id}/attendees"                       Id       Support                     Usual Small Page 1 Never  NoStore Change("bookings.attendees.submit") => SUPPORT_ORDER_ATTENDEES_POST;
 
     // Signing up as a seller.
     GET    "/sell"                                                Anywhere Anyone                      Usual Small Page 1 Browse Browser Off    +Indexed => PAGE_SELL;
@@ -781,6 +784,8 @@ routes! {
     POST   "/organizer/orders/{id}/transfer"                      Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.transfer.submit") => ORGANIZER_ORDER_TRANSFER_POST;
     GET    "/organizer/orders/{id}/answers"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.answers.view") => ORGANIZER_ORDER_ANSWERS;
     POST   "/organizer/orders/{id}/answers"                       Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.answers.submit") => ORGANIZER_ORDER_ANSWERS_POST;
+    GET    "/organizer/orders/{id}/attendees"                     Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("bookings.attendees.view") => ORGANIZER_ORDER_ATTENDEES;
+    POST   "/organizer/orders/{id}/attendees"                     Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.attendees.submit") => ORGANIZER_ORDER_ATTENDEES_POST;
     // Changing several performances at once.
     GET    "/organizer/events/{id}/bulk-edit"                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_BULK_EDIT;
     POST   "/organizer/events/{id}/bulk-edit"                     Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("events.bulk-edit.submit") needs Prepare => ORGANIZER_BULK_EDIT_POST;
@@ -840,6 +845,8 @@ routes! {
     POST   "/bookings/{id}/cancel"                                Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.cancel.submit") +SellerHost needs Refund => PAGE_CANCEL_POST;
     GET    "/bookings/{id}/exchange"                              Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.exchange.view") +SellerHost => PAGE_EXCHANGE;
     POST   "/bookings/{id}/exchange"                              Id       Holder                      Usual Small Page 1 Never  NoStore Change("bookings.exchange.submit") +SellerHost => PAGE_EXCHANGE_POST;
+    GET    "/bookings/{id}/attendees"                             Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.attendees.view") +SellerHost => PAGE_ATTENDEES;
+    POST   "/bookings/{id}/attendees"                             Id       Holder                      Usual Small Page 1 Never  NoStore Change("bookings.attendees.submit") +SellerHost => PAGE_ATTENDEES_POST;
     GET    "/bookings/{id}/erasure"                               Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.erasure.view") +SellerHost => PAGE_BOOKING_ERASURE;
     POST   "/bookings/{id}/erasure"                               Id       Holder                      Usual Small Page 1 Never  NoStore Change("bookings.erasure.submit") +SellerHost => PAGE_BOOKING_ERASURE_POST;
     POST   "/bookings/{id}/email"                                 Id       Holder                      Usual Small Page 1 Never  NoStore Change("bookings.email.submit") +SellerHost => PAGE_EMAIL_CORRECTION;

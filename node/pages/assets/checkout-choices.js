@@ -102,7 +102,24 @@ function show(page) {
   find("#checkout-notices > *")?.scrollIntoView({ block: "nearest" });
   say(find(".fault", order)?.textContent ?? (find("#rest") ?? find(".total", order)).innerText);
   noteCheckout(find("[data-hold]", page).dataset);
+  showAttendees(page);
   showPayment(page);
+}
+
+/**
+ * Shows a name field for each ticket that is now held, and keeps what was typed since the request.
+ * @param {Document} page
+ */
+function showAttendees(page) {
+  const [section, next] = [find("#attendees"), find("#attendees", page)];
+  if (!section || !next) return section?.remove();
+  const focused = section.querySelector(":focus")?.id;
+  for (const input of next.querySelectorAll("input")) {
+    const typed = document.getElementById(input.id);
+    if (typed instanceof HTMLInputElement) input.value = typed.value;
+  }
+  section.replaceChildren(...next.childNodes);
+  if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
 }
 
 /** @param {Document} page */

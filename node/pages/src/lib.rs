@@ -155,6 +155,8 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_EXCHANGE_POST, selling::exchange::start_exchange)
         .route(&routes::PAGE_BOOKING_ERASURE, selling::erasure::review_booking_erasure)
         .route(&routes::PAGE_BOOKING_ERASURE_POST, selling::erasure::erase_booking)
+        .route(&routes::PAGE_ATTENDEES, selling::attendees::show_names_form)
+        .route(&routes::PAGE_ATTENDEES_POST, selling::attendees::submit_names)
         .route(&routes::PAGE_DOCUMENTS_POST, selling::documents::request_document)
         .route(&routes::PAGE_DOCUMENT_PDF, selling::documents::download_document)
         .route(&routes::PAGE_TICKET_ERASURE, selling::erasure::review_ticket_erasure)

@@ -126,6 +126,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-exchange", path: async (world) => `/organizer/orders/${await world.order()}/exchange` },
   { name: "organizer-refund", path: async (world) => `/organizer/orders/${await world.order()}/refund` },
   { name: "organizer-answers", path: async (world) => `/organizer/orders/${await world.order()}/answers` },
+  { name: "organizer-attendees", path: async (world) => `/organizer/orders/${await world.order()}/attendees` },
   { name: "organizer-buyer", path: async (world) => `/organizer/orders/${await world.order()}/buyer` },
   { name: "organizer-seat-move", path: async (world) => `${(await world.season()).order}/seats` },
   { name: "organizer-seat-move-map", path: async (world) => `${(await world.season()).order}/seats?seat=0`, ready: SEATS_READY },
@@ -173,7 +174,7 @@ const PLATFORM_PAGES = [
   { name: "operator-seller-payments", path: async (world) => `/operator/seller-payments?organization=${await world.organizationId()}` },
   { name: "support-accounts", path: () => "/support/accounts?email=demo@marquee.example" },
   { name: "support-order", path: async (world) => `/support/orders/${await world.order()}` },
-  ...["answers", "buyer", "transfer", "exchange", "refund"].map((name) => ({
+  ...["answers", "attendees", "buyer", "transfer", "exchange", "refund"].map((name) => ({
     name: `support-${name}`, path: async (world) => `/support/orders/${await world.order()}/${name}`,
   })),
   { name: "support-settlement", path: async (world) => `/support/orders/${await world.unpaidOrder()}/settlement?paid=invoice` },

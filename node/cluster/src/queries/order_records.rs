@@ -77,6 +77,9 @@ pub struct OrderRecords {
     /// The names on the tickets.
     #[serde(default, skip_serializing_if = "Attendees::is_empty")]
     pub attendees: Attendees,
+    /// For the first order of a series, the names in its later orders. Its wallet pass shows the next of those.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub later_attendees: Vec<(OrderId, Attendees)>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -96,6 +99,16 @@ impl OrderRecords {
             None
         };
         let extension = ledger.order_extension(order.id)?;
+        let mut later_attendees = Vec::new();
+        if let Some(sale) = extension.package.as_ref().filter(|sale| sale.is_series)
+            && let Some((first, later)) = sale.orders.split_first()
+            && first.1 == order.id
+        {
+            for (_performance, id) in later {
+                later_attendees.push((*id, ledger.attendees(*id)?));
+            }
+            later_attendees.retain(|(_id, attendees)| !attendees.is_empty());
+        }
         let invoice = if order.receivable() > 0 { ledger.current_document(order.id)? } else { None };
         Ok(Self {
             cancellation,
@@ -106,6 +119,7 @@ impl OrderRecords {
             package: extension.package,
             card_message: extension.card_message,
             attendees: extension.attendees,
+            later_attendees,
             invoice_due_at_ms: invoice.and_then(|invoice| invoice.payment.due_at_ms),
             state: PurchaseView::new(order, level, || ledger.purchase_state(order.id))?.state().cloned(),
             purchase: purchase.map(|PurchaseRecord { id, orders, payments }| WirePurchase {

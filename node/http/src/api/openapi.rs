@@ -80,7 +80,7 @@ pub(crate) fn complete_document(document: &utoipa::openapi::OpenApi) -> Result<V
     // stored data may exceed them.
     let schemas = document["components"]["schemas"].clone();
     fix_flattened_schemas(&mut document, &schemas);
-    crate::catalog::event_request::describe_visitor_note(&mut document);
+    crate::catalog::event_request::describe_added_fields(&mut document);
     constraints::add_openapi_constraints(&mut document).map_err(serde_json::Error::custom)?;
     require_kind_of_new_events(&mut document);
     descriptions::add_to(&mut document);

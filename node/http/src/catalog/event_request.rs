@@ -1,29 +1,80 @@
-//! The body of a request that creates or updates an event: the released [`EventForm`] and the note for visitors.
+//! The body of a request that creates or updates an event: the released [`EventForm`], the note for visitors and the
+//! ticket policy.
 //!
-//! `#[serde(flatten)]` would accept unknown fields and lose the JSON pointer of an error, so the note is taken out while
-//! the form is being read.
+//! `#[serde(flatten)]` would accept unknown fields and lose the JSON pointer of an error, so the other fields are taken
+//! out while the form is being read.
 
 use std::fmt;
 
 use marquee_formats::forms::EventForm;
+use marquee_state::catalog::terms::{NAME_DEADLINE_HOURS_MAX, TicketPolicy};
 use marquee_state::catalog::validation::VISITOR_NOTE_CHARS_MAX;
 use serde::de::value::{MapAccessDeserializer, StringDeserializer};
 use serde::de::{DeserializeSeed, MapAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
+use utoipa::ToSchema;
 
 const NOTE_FIELD: &str = "visitor_note";
+const POLICY_FIELD: &str = "ticket_policy";
 
 #[derive(Debug)]
 pub(crate) struct EventRequest {
     pub(crate) form: EventForm,
     /// `None` keeps the stored note, and an empty text removes it.
     pub(crate) visitor_note: Option<String>,
+    /// `None` keeps the stored policy.
+    pub(crate) policy: Option<TicketPolicy>,
 }
 
-/// Adds the note to the schema `EventForm`.
-pub(crate) fn describe_visitor_note(document: &mut Value) {
-    document["components"]["schemas"]["EventForm"]["properties"][NOTE_FIELD] = json!({
+/// An event's rules for names on tickets and for transfers. They restrict buyers and ticket holders, but not staff.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schema(as = TicketPolicy)]
+pub(crate) struct TicketPolicyBody {
+    /// Whether the shop's checkout requires a name for each ticket. API clients may omit the names.
+    attendee_names: bool,
+    /// Buyers can change the names until this many hours before the start.
+    name_deadline_hours: u16,
+    /// Whether buyers and holders can transfer tickets. Pending transfers can always be accepted.
+    transfers: bool,
+}
+
+impl Default for TicketPolicyBody {
+    fn default() -> Self {
+        TicketPolicy::default().into()
+    }
+}
+
+impl From<TicketPolicy> for TicketPolicyBody {
+    fn from(policy: TicketPolicy) -> Self {
+        Self {
+            attendee_names: policy.asks_for_names,
+            name_deadline_hours: policy.name_deadline_hours,
+            transfers: !policy.forbids_transfers,
+        }
+    }
+}
+
+impl From<TicketPolicyBody> for TicketPolicy {
+    fn from(body: TicketPolicyBody) -> Self {
+        let mut policy = Self::default();
+        policy.asks_for_names = body.attendee_names;
+        policy.name_deadline_hours = body.name_deadline_hours;
+        policy.forbids_transfers = !body.transfers;
+        policy
+    }
+}
+
+/// Adds the note and the policy to the schema `EventForm`.
+pub(crate) fn describe_added_fields(document: &mut Value) {
+    let schemas = &mut document["components"]["schemas"];
+    schemas["TicketPolicy"]["properties"]["name_deadline_hours"]["maximum"] = json!(NAME_DEADLINE_HOURS_MAX);
+    schemas["EventForm"]["properties"][POLICY_FIELD] = json!({
+        "$ref": "#/components/schemas/TicketPolicy",
+        "description": "The rules for names and transfers. In an update, omit it to keep the current ones.",
+    });
+    schemas["EventForm"]["properties"][NOTE_FIELD] = json!({
         "type": ["string", "null"],
         "description": format!(
             "Plain text of at most {VISITOR_NOTE_CHARS_MAX} characters for confirmations, tickets and reminders. It is \
@@ -48,16 +99,17 @@ impl<'de> Visitor<'de> for RequestVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<EventRequest, A::Error> {
-        let mut fields = FormFields { map, visitor_note: None };
+        let mut fields = FormFields { map, visitor_note: None, policy: None };
         let form = EventForm::deserialize(MapAccessDeserializer::new(&mut fields))?;
-        Ok(EventRequest { form, visitor_note: fields.visitor_note })
+        Ok(EventRequest { form, visitor_note: fields.visitor_note, policy: fields.policy.map(Into::into) })
     }
 }
 
-/// The fields of a request, without the note.
+/// The fields of a request, without the note and the policy.
 struct FormFields<A> {
     map: A,
     visitor_note: Option<String>,
+    policy: Option<TicketPolicyBody>,
 }
 
 impl<'de, A: MapAccess<'de>> MapAccess<'de> for FormFields<A> {
@@ -72,6 +124,10 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for FormFields<A> {
                     self.visitor_note = self.map.next_value()?;
                     seed = unused;
                 }
+                Some(Key::Policy(unused)) => {
+                    self.policy = self.map.next_value()?;
+                    seed = unused;
+                }
             }
         }
     }
@@ -81,12 +137,13 @@ impl<'de, A: MapAccess<'de>> MapAccess<'de> for FormFields<A> {
     }
 }
 
-/// Passes every key except the note's to the form's own seed.
+/// Passes every key except those of the note and the policy to the form's own seed.
 struct KeySeed<K>(K);
 
 enum Key<K, F> {
     Form(F),
     Note(K),
+    Policy(K),
 }
 
 impl<'de, K: DeserializeSeed<'de>> DeserializeSeed<'de> for KeySeed<K> {
@@ -96,6 +153,9 @@ impl<'de, K: DeserializeSeed<'de>> DeserializeSeed<'de> for KeySeed<K> {
         let name = String::deserialize(deserializer)?;
         if name == NOTE_FIELD {
             return Ok(Key::Note(self.0));
+        }
+        if name == POLICY_FIELD {
+            return Ok(Key::Policy(self.0));
         }
         self.0.deserialize(StringDeserializer::<D::Error>::new(name)).map(Key::Form)
     }

@@ -23,7 +23,7 @@ use utoipa::ToSchema;
 use crate::api::availability::AvailabilityBody;
 use crate::api::references::{HallReference, MoneyBody, VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
-use crate::catalog::event_request::EventRequest;
+use crate::catalog::event_request::{EventRequest, TicketPolicyBody};
 use crate::catalog::images::ImageBody;
 use crate::catalog::organizer_access::{
     check_key_unchanged, created_response, expected_version, updated_response, validate_form,
@@ -75,6 +75,9 @@ pub(crate) struct EventBody {
     /// Plain text for confirmations, tickets and reminders. Omitted if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     visitor_note: Option<String>,
+    /// The rules for names and transfers. Omitted if the event asks for no names and allows transfers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ticket_policy: Option<TicketPolicyBody>,
     /// Version number, incremented by every change.
     pub(crate) version: u64,
     /// Whether the organizer promotes the event. Label it as promoted wherever you list it.
@@ -167,6 +170,9 @@ impl EventBody {
             id: event.id.to_string(),
             told: EventForm::from_event(event),
             visitor_note: index.visitor_note(event.id).map(str::to_owned),
+            ticket_policy: Some(index.ticket_policy(event.id))
+                .filter(|policy| !policy.is_default())
+                .map(Into::into),
             version: event.stamp.version,
             is_promoted: event.showcase.is_promoted,
             draft: DraftBody::from_event(event),
@@ -487,7 +493,7 @@ async fn create_event_of_kind(
     app: &App,
     grant: &Grant,
     key: &IdempotencyKey,
-    EventRequest { form, visitor_note }: EventRequest,
+    EventRequest { form, visitor_note, policy }: EventRequest,
     kind: Option<EventKind>,
 ) -> Result<Response, Problem> {
     let writer = CatalogWriter::for_grant(&app.replica, grant);
@@ -498,7 +504,7 @@ async fn create_event_of_kind(
         return Err(Problem::invalid("/kind", &format!("must be {kind} on this route")));
     }
     let action = Action::CreateEvents { events: vec![(form.key, facts)] };
-    let id = writer.create_event(key.key(), action, visitor_note).await?;
+    let id = writer.create_event_with_policy(key.key(), action, visitor_note, policy).await?;
     let body = EventBody::load(app, id, None)?;
     let path = if kind.is_some() { routes::MOVIES.path } else { routes::EVENTS.path };
     Ok(created_response(&format!("{path}/{id}"), body.version, body))
@@ -522,9 +528,10 @@ async fn create_event_batch(
         return Err(Problem::invalid("/events", &format!("must be between 1 and {EVENT_BATCH_MAX}")));
     }
     let mut notes = Vec::new();
+    let policies = batch.events.iter().map(|event| event.policy.unwrap_or_default()).collect();
     let events = validate_form(|faults| {
         let forms = batch.events.into_iter().enumerate();
-        let read = forms.map(|(nth, EventRequest { form, visitor_note })| {
+        let read = forms.map(|(nth, EventRequest { form, visitor_note, .. })| {
             let facts = faults.with_prefix(&format!("/events/{nth}"), |faults| {
                 notes.push(faults.check_visitor_note(&visitor_note.unwrap_or_default()));
                 form.validate(None, faults)
@@ -534,7 +541,7 @@ async fn create_event_batch(
         // Collect first, so that every form is validated and all errors are reported.
         read.collect::<Vec<_>>().into_iter().collect::<Option<Vec<_>>>()
     })?;
-    let outcome = writer.write_with_notes(key.key(), Action::CreateEvents { events }, notes).await?;
+    let outcome = writer.write_events(key.key(), Action::CreateEvents { events }, notes, policies).await?;
     let Outcome::Created(created) = outcome else { return Err(Problem::unexpected(&outcome)) };
     let ids = created.into_iter().filter_map(CreatedEntity::event);
     let items = ids.map(|id| EventBody::load(&app, id, None)).collect::<Result<Vec<_>, _>>()?;
@@ -554,7 +561,7 @@ async fn update_event(
     Access(grant): Access,
     if_match: IfMatch,
     key: IdempotencyKey,
-    Json(EventRequest { mut form, visitor_note }): Json<EventRequest>,
+    Json(EventRequest { mut form, visitor_note, policy }): Json<EventRequest>,
 ) -> Result<Response, Problem> {
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let kind = app.replica.catalog_cache().read().event_or_draft(id).map(|event| event.facts.kind);
@@ -566,7 +573,7 @@ async fn update_event(
         form.validate(kind, faults)
     })?;
     let action = Action::UpdateEvent { event: id, version: if_match.version(), facts };
-    writer.write_with_notes(key.key(), action, visitor_note.into_iter().collect()).await?;
+    writer.write_events(key.key(), action, Vec::from_iter(visitor_note), Vec::from_iter(policy)).await?;
     let body = EventBody::load(&app, id, None)?;
     Ok(updated_response(body.version, body))
 }

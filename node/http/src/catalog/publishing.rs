@@ -115,12 +115,12 @@ async fn create_draft(
     State(app): State<App>,
     Access(grant): Access,
     key: IdempotencyKey,
-    Json(EventRequest { form, visitor_note }): Json<EventRequest>,
+    Json(EventRequest { form, visitor_note, policy }): Json<EventRequest>,
 ) -> Result<Response, Problem> {
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let facts = validate_form(|faults| form.validate(None, faults))?;
     let action = Action::create_events(vec![(form.key, facts)], true);
-    let id = writer.create_event(key.key(), action, visitor_note).await?;
+    let id = writer.create_event_with_policy(key.key(), action, visitor_note, policy).await?;
     let body = EventBody::load(&app, id, None)?;
     Ok(created_response(&format!("{}/{id}", routes::EVENTS.path), body.version, body))
 }

@@ -128,7 +128,7 @@ struct OfficeTicket {
     id: TicketId,
     #[serde(flatten)]
     place: OfficeSeat,
-    /// The holder's name; may be empty.
+    /// The attendee's name, or else the holder's; may be empty.
     name: String,
     /// Whether an exchange replaced the ticket.
     is_exchanged: bool,
@@ -354,13 +354,14 @@ impl OfficeBooking {
         let shop = SeatResolver::for_published_or_draft(app, order.performance)?;
         let buyer = buyer_credentials(order);
         let (note, tickets) = read_ledger(&app.replica, |ledger| {
+            let attendees = ledger.attendees(order.id)?;
             let mut tickets = Vec::with_capacity(order.tickets.len());
             for (index, ticket) in (0..=u8::MAX).zip(&order.tickets) {
                 let used = ledger.attendance(order.performance, order.id.ticket(index))?;
                 tickets.push(OfficeTicket {
                     id: order.id.ticket(index),
                     place: OfficeSeat::new(&shop, texts, &ticket.place),
-                    name: order.holder(ticket).name.clone(),
+                    name: attendees.ticket_name(order, index.into()).to_owned(),
                     is_exchanged: order.exchanged_for(usize::from(index)).is_some(),
                     is_valid: ticket.status == TicketStatus::Valid,
                     is_printable: order.kind().is_admission()

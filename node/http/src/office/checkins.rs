@@ -6,6 +6,7 @@ use axum::extract::State;
 use futures_util::future::try_join_all;
 use jiff::Timestamp;
 use marquee_cluster::replica::Failure;
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::door::{Denial, Scan, ScanResult, ScanUndo, Visitors};
 use marquee_ledger::office::till::DoorNote;
@@ -143,7 +144,7 @@ pub(super) struct ScannedTicket {
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = TicketBearer)]
 pub(super) struct TicketHolderInfo {
-    /// The holder's name; may be empty.
+    /// The attendee's name, or else the holder's; may be empty.
     name: String,
     /// Section, row and seat.
     place: String,
@@ -190,6 +191,7 @@ impl TicketHolderInfo {
     pub(super) fn new(
         shop: &SeatResolver,
         order: &Order,
+        attendees: &Attendees,
         index: u8,
         note: &DoorNote,
         extras: &[OrderLine],
@@ -198,7 +200,7 @@ impl TicketHolderInfo {
         let ticket = order.tickets.get(usize::from(index))?;
         let OfficeSeat { place, kind, seat_kind, .. } = OfficeSeat::new(shop, texts, &ticket.place);
         Some(Self {
-            name: order.holder(ticket).name.clone(),
+            name: attendees.ticket_name(order, index.into()).to_owned(),
             place,
             kind,
             seat_kind,
@@ -232,6 +234,7 @@ impl ScannedTicket {
                 .transpose()
         })?;
         let shop = SeatResolver::for_published_or_draft(app, performance_id)?;
+        let attendees = read_ledger(&app.replica, |ledger| ledger.attendees(id.order()))?;
         let order = known.as_ref().map(|(_note, _extras, order)| order);
         Ok(Some(Self {
             id,
@@ -241,7 +244,7 @@ impl ScannedTicket {
             title: showing.event.facts.title.clone(),
             starts_at: format_timestamp(showing.performance.schedule.starts_at_ms),
             bearer: known.and_then(|(note, extras, order)| {
-                TicketHolderInfo::new(&shop, &order, id.index()?, &note, &extras, texts)
+                TicketHolderInfo::new(&shop, &order, &attendees, id.index()?, &note, &extras, texts)
             }),
         }))
     }

@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use marquee_cluster::replica::Failure;
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::office::till::DoorNote;
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::{Order, OrderId, PerformanceId, TicketId};
@@ -93,7 +94,7 @@ pub(super) fn names_version(door: &Door<'_>) -> Result<Option<String>, Failure> 
 /// Consecutive bookings of a performance, with everything that their entries are made of.
 pub(super) struct NameBatch {
     /// Only the bookings with a valid ticket.
-    bookings: Vec<(Order, DoorNote, Vec<OrderLine>)>,
+    bookings: Vec<(Order, Attendees, DoorNote, Vec<OrderLine>)>,
     /// The last booking that was read, if more may follow.
     pub(super) next: Option<OrderId>,
 }
@@ -106,7 +107,8 @@ impl NameBatch {
         for order in orders.into_iter().filter(|order| order.valid_tickets().next().is_some()) {
             let note = door.ledger.door_note(&order)?;
             let extras = door.ledger.sold_extras(&order)?;
-            bookings.push((order, note, extras));
+            let attendees = door.ledger.attendees(order.id)?;
+            bookings.push((order, attendees, note, extras));
         }
         Ok(Self { bookings, next })
     }
@@ -121,11 +123,12 @@ impl NameBatch {
     }
 
     pub(super) fn guests(&self, door: &Door<'_>) -> Vec<DoorGuest> {
-        let listed = self.bookings.iter().filter(|(order, _note, _extras)| order.is_on_guest_list());
-        let guests = listed.map(|(order, note, extras)| {
+        let listed = self.bookings.iter().filter(|(order, ..)| order.is_on_guest_list());
+        let guests = listed.map(|(order, attendees, note, extras)| {
             let tickets = order.valid_tickets().filter_map(|(index, _ticket)| {
                 let index = u8::try_from(index).ok()?;
-                let holder = TicketHolderInfo::new(&door.shop, order, index, note, extras, door.texts)?;
+                let holder =
+                    TicketHolderInfo::new(&door.shop, order, attendees, index, note, extras, door.texts)?;
                 Some(DoorGuestTicket { id: order.id.ticket(index), holder })
             });
             let number = shown_number(order).to_string();
@@ -137,13 +140,13 @@ impl NameBatch {
     /// Signs every code again, which costs much more than reading the batch.
     pub(super) fn encrypt(&self, door: &Door<'_>) -> Result<Vec<EncryptedTicketHolder>, Problem> {
         let mut entries = Vec::new();
-        for (order, note, extras) in &self.bookings {
+        for (order, attendees, note, extras) in &self.bookings {
             for (index, ticket) in order.valid_tickets() {
                 // The cast is safe, because an order has at most 200 tickets.
                 let index = index as u8;
                 let id = order.id.ticket(index);
                 let Some(mut holder) =
-                    TicketHolderInfo::new(&door.shop, order, index, note, extras, door.texts)
+                    TicketHolderInfo::new(&door.shop, order, attendees, index, note, extras, door.texts)
                 else {
                     continue;
                 };

@@ -7,6 +7,7 @@ use marquee_ledger::{AccountId, Currency, TillId};
 use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_print::ticket::PrintableBooking;
 use marquee_services::office::read_ledger;
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_texts::Texts;
 
 use super::bookings::{OfficeSeat, buyer_credentials};
@@ -42,7 +43,14 @@ pub(super) fn build_printout(
         }
         let tickets = ReceiptTickets::load(app, till, &load_receipt(app, till, number)?.0)?;
         let Some(ReceiptTickets { order, unchanged }) = tickets else { continue };
-        let mut sheet = ticket_pdf::build_ticket_sheet(app, &order, None, &buyer_credentials(&order), texts)?;
+        let mut sheet = ticket_pdf::build_ticket_sheet(
+            app,
+            &order,
+            RemoteRecords::none(),
+            None,
+            &buyer_credentials(&order),
+            texts,
+        )?;
         let indices = (0..=u8::MAX).filter(|index| unchanged.contains(&usize::from(*index)));
         let ids: Vec<String> = indices.map(|index| order.id.ticket(index).to_string()).collect();
         has_new_codes |= sheet.tickets.iter().any(|ticket| !ids.contains(&ticket.id));

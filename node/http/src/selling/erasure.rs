@@ -50,13 +50,16 @@ struct GuestErasureForm {
     /// always searched once the upgrade from `a98196b` is complete, and if e-mail is disabled.
     #[serde(default)]
     search_all_orders: bool,
+    /// A name to remove from all tickets that have it, whoever bought them. It also matches other people of that name.
+    #[serde(default)]
+    attendee_name: String,
 }
 
 /// The result of erasing a guest.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = GuestErasure)]
 struct GuestErasureBody {
-    /// The orders that contained the e-mail address.
+    /// The orders that contained the e-mail address or the attendee's name.
     orders: Vec<ErasureBody>,
     /// Whether data may remain, because the e-mail address has more orders than one request processes, or a venue did
     /// not respond. If so, repeat the request.
@@ -137,7 +140,13 @@ async fn erase_guest(
     _harmless_twice: IdempotencyKey,
     Json(form): Json<GuestErasureForm>,
 ) -> Result<axum::Json<GuestErasureBody>, Problem> {
-    let report = use_cases::erase_guest(&context, &form.email, form.search_all_orders).await?;
+    let report = use_cases::erase_guest_and_attendee(
+        &context,
+        &form.email,
+        &form.attendee_name,
+        form.search_all_orders,
+    )
+    .await?;
     let (result, unavailable_venues) = (report.erasure, report.unavailable_venues);
     let erased = result.erased.iter().map(|order| ErasureBody::new(*order, None));
     let deferred = result.deferred.iter().map(|(order, obstacle)| ErasureBody::new(*order, Some(*obstacle)));

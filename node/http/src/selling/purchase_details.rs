@@ -7,6 +7,7 @@ use std::borrow::Cow;
 use marquee_cluster::queries::ReadQuery as _;
 use marquee_cluster::queries::packages::SeriesBarcodesQuery;
 use marquee_compile_once::compile_once;
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{BookingNumber, Order, OrderId, OrderKind};
@@ -59,6 +60,8 @@ pub struct PurchaseItem {
     pub quantity: usize,
     /// The catalog's records. Take the start from `date`, because an undated item has a placeholder here.
     pub performance: PerformanceDetails,
+    /// The names on the tickets. Empty until [`PurchaseDetails::fetch_attendees`] has read them.
+    pub attendees: Attendees,
 }
 
 /// The start of an item's performance.
@@ -151,6 +154,20 @@ impl PurchaseDetails {
         let mut orders = app.selling.purchase_orders(order, records)?;
         orders.retain(|other| other.id == order.id || is_visible(other));
         Self::new(app, texts, orders)
+    }
+
+    /// Reads the names on the tickets, on any node.
+    ///
+    /// # Errors
+    /// If the venue does not respond.
+    #[compile_once]
+    pub async fn fetch_attendees(&mut self, app: &App) -> Result<(), Problem> {
+        let ids: Vec<OrderId> = self.items.iter().map(|item| item.order.id).collect();
+        let records = RemoteRecords::fetch(&app.replica, &ids).await?;
+        for item in &mut self.items {
+            item.attendees = records.attendees(&app.selling, &item.order)?;
+        }
+        Ok(())
     }
 
     /// Returns the booking number that stands for the purchase.
@@ -355,6 +372,7 @@ impl PurchaseItem {
             seats,
             quantity: OrderView::new(&order).ticket_count,
             performance,
+            attendees: Attendees::default(),
             order,
         }))
     }

@@ -5,6 +5,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::Order;
 use marquee_print::ticket::PrintableBooking;
 use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::partition::Partition;
 use marquee_texts::Texts;
 
@@ -65,12 +66,19 @@ impl SeriesCode {
         &self,
         app: &App,
         orders: &[Order],
+        records: &RemoteRecords,
         asker: &CallerCredentials,
         texts: Texts,
     ) -> Result<PrintableBooking, Problem> {
         let order = &orders[self.orders[0]];
-        let mut sheet =
-            build_ticket_sheet(app, order, Some(self.index), &asker.within_purchase(orders, order), texts)?;
+        let mut sheet = build_ticket_sheet(
+            app,
+            order,
+            records,
+            Some(self.index),
+            &asker.within_purchase(orders, order),
+            texts,
+        )?;
         sheet.title = texts.with("printed-title", "title", &self.name);
         sheet.event.clone_from(&self.name);
         let purchase = PurchaseDetails::new(app, texts, orders.to_vec())?;

@@ -8,6 +8,7 @@ use marquee_compile_once::compile_once;
 use marquee_formats::calendar;
 use marquee_ledger::BookingNumber;
 use marquee_ledger::Order;
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::order::Ticket;
 use marquee_print::PrintError;
@@ -16,6 +17,7 @@ use marquee_services::branding::Branding;
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_texts::Texts;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
@@ -132,14 +134,23 @@ pub async fn render_orders_pdf(
     paper: PaperFormat,
     texts: Texts,
 ) -> Result<Option<Vec<u8>>, Problem> {
+    let ids: Vec<_> = orders.iter().map(|order| order.id).collect();
+    let records = RemoteRecords::fetch(&app.replica, &ids).await?;
     let mut sheets = Vec::new();
     if only.is_none() {
         for code in super::series_codes::series_codes(app, orders, asker).await? {
-            sheets.push(code.build_sheet(app, orders, asker, texts)?);
+            sheets.push(code.build_sheet(app, orders, &records, asker, texts)?);
         }
     }
     for order in orders {
-        sheets.push(build_ticket_sheet(app, order, only, &asker.within_purchase(orders, order), texts)?);
+        sheets.push(build_ticket_sheet(
+            app,
+            order,
+            &records,
+            only,
+            &asker.within_purchase(orders, order),
+            texts,
+        )?);
     }
     sheets.retain(|sheet| !sheet.tickets.is_empty());
     let Some(order) = orders.first().filter(|_order| !sheets.is_empty()) else { return Ok(None) };
@@ -183,6 +194,7 @@ pub(crate) async fn run_render_job(
 pub(crate) fn build_ticket_sheet(
     app: &App,
     order: &Order,
+    records: &RemoteRecords,
     only: Option<u8>,
     asker: &CallerCredentials,
     texts: Texts,
@@ -216,14 +228,19 @@ pub(crate) fn build_ticket_sheet(
         None => refund,
     };
     let count = printed.len();
+    let attendees = records.attendees(&app.selling, order)?;
     let note = app.selling.visitor_note(showing.event.id).unwrap_or_default();
     let tickets = printed.into_iter().zip(1..).map(|((index, ticket, code), nth)| {
         let counted = texts.with2("ticket-counted", "nth", nth, "count", count);
-        TicketPrintContext { order, showing: &showing, hall: &hall, note: &note, texts }.build_ticket(
-            (index, code),
-            ticket,
-            counted,
-        )
+        TicketPrintContext {
+            order,
+            attendees: &attendees,
+            showing: &showing,
+            hall: &hall,
+            note: &note,
+            texts,
+        }
+        .build_ticket((index, code), ticket, counted)
     });
     let brand = Branding::for_event(&app.selling, &showing.event);
     let terms = vec![
@@ -256,6 +273,7 @@ pub(crate) fn build_ticket_sheet(
 /// Data shared by all printed tickets of an order.
 struct TicketPrintContext<'b> {
     order: &'b Order,
+    attendees: &'b Attendees,
     showing: &'b PerformanceDetails,
     hall: &'b HallMap,
     /// The event's note for visitors, or an empty text.
@@ -273,7 +291,6 @@ impl TicketPrintContext<'_> {
     ) -> ticket::PrintableTicket {
         let Self { order, texts, .. } = self;
         let words = format_line_item(*texts, self.hall, &self.showing.performance.sale, &ticket.place);
-        let holder = order.holder(ticket);
         // The booking number lets someone collect the whole booking at a till, so omit it from transferred
         // tickets.
         let number = ticket.gift.is_none().then(|| BookingNumber::from(order.id).to_string());
@@ -282,7 +299,7 @@ impl TicketPrintContext<'_> {
         let facts = [
             self.labeled_field("printed-kind", &words.kind),
             self.labeled_field("printed-price", &price.unwrap_or_default()),
-            self.labeled_field("printed-name", &holder.name),
+            self.labeled_field("printed-name", self.attendees.ticket_name(order, index.into())),
             self.labeled_field("printed-booking", &number.unwrap_or_default()),
             self.labeled_field("visitor-note", self.note),
         ];

@@ -386,6 +386,7 @@ fn render_ticket(
         index,
         ticket,
         &records.door_status(&app.selling, order)?,
+        &records.attendees(&app.selling, order)?,
         credentials,
     );
     let details = renderer.details();

@@ -17,6 +17,8 @@ const EMBEDDED_TICKETS_MAX: usize = 8;
 pub(crate) struct EmbeddedTicket {
     /// The performances that the code admits to, if the e-mail is about several.
     pub(super) performance: String,
+    /// Empty unless the ticket has an attendee and the view has [fetched](PurchaseDetails::fetch_attendees) the names.
+    pub(super) attendee: String,
     pub(super) seat: String,
     pub(super) kind: String,
     pub(super) alt: String,
@@ -59,7 +61,15 @@ impl MessageComposer {
                 content: render_png(&code.code)?,
             };
             let alt = texts.with("printed-code", "place", &line.place);
-            tickets.push(EmbeddedTicket { performance, seat: line.place, kind: line.kind, alt, image });
+            let attendee = item.attendees.get(code.index.into()).unwrap_or_default().to_owned();
+            tickets.push(EmbeddedTicket {
+                performance,
+                attendee,
+                seat: line.place,
+                kind: line.kind,
+                alt,
+                image,
+            });
         }
         Ok(tickets)
     }

@@ -107,7 +107,7 @@ impl MessageComposer {
         draft: &MessageDraft,
     ) -> Result<Option<EmailContent>, Problem> {
         let page_context = self.load_attendance(texts, held, false, draft, receives_reminders).await?;
-        let Some(page_context) = page_context.filter(|page_context| !page_context.is_cancelled()) else {
+        let Some(mut page_context) = page_context.filter(|page_context| !page_context.is_cancelled()) else {
             return Ok(None);
         };
         let schedule = page_context.showing.performance.schedule;
@@ -124,6 +124,7 @@ impl MessageComposer {
             () => "notification-reminder",
         };
         let title = texts.with(key, "title", &page_context.showing.event.facts.title);
+        page_context.view.fetch_attendees(&self.0).await?;
         let order = &page_context.view.leading_item().order;
         let given = held.given.and_then(|index| order.tickets.get(usize::from(index)));
         let holder = given.map_or_else(|| Some(buyer_credentials(order)), holder_credentials);

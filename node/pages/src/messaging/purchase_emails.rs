@@ -133,10 +133,13 @@ impl MessageComposer {
             concerned.retain(|other| purchase.item(other.id).is_some_and(|item| !item.state.has_ended()));
         }
         let mut about = PurchaseDetails::new(&self.0, texts, concerned)?;
+        about.fetch_attendees(&self.0).await?;
         for item in &mut about.items {
-            for ((_index, ticket), seat) in item.order.valid_tickets().zip(&mut item.seats) {
+            for ((index, ticket), seat) in item.order.valid_tickets().zip(&mut item.seats) {
                 if ticket.gift.is_some() {
                     *seat = texts.with("email-seat-transferred", "seat", &*seat);
+                } else if let Some(attendee) = item.attendees.get(index) {
+                    *seat = format!("{seat} · {attendee}");
                 }
             }
         }

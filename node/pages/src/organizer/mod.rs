@@ -59,8 +59,8 @@ pub(crate) use self::orders::order_items::has_remaining_dates;
 pub(crate) use self::orders::purchase_rows::PurchaseRow;
 pub(crate) use self::orders::refunds::can_refund;
 use self::orders::{
-    answers, change_buyer, customer, customers, exchange, order, order_emails, order_import, order_list,
-    refunds, seat_move, settlement, transfer,
+    answers, attendees, change_buyer, customer, customers, exchange, order, order_emails, order_import,
+    order_list, refunds, seat_move, settlement, transfer,
 };
 pub(crate) use self::overview::lookup_hits::LookupHits;
 use self::overview::{dashboard, search, setup};
@@ -270,6 +270,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_ORDER_TRANSFER_POST, transfer::submit_transfer)
         .route(&routes::ORGANIZER_ORDER_ANSWERS, answers::show_answers_form)
         .route(&routes::ORGANIZER_ORDER_ANSWERS_POST, answers::submit_answers)
+        .route(&routes::ORGANIZER_ORDER_ATTENDEES, attendees::show_names_form)
+        .route(&routes::ORGANIZER_ORDER_ATTENDEES_POST, attendees::submit_names)
         .route(&routes::ORGANIZER_DOCUMENTS, documents::list_documents)
         .route(&routes::ORGANIZER_WAITING_INVOICES_POST, documents::issue_waiting_invoices)
         .route(&routes::ORGANIZER_DOCUMENTS_CSV, documents::export_documents)
@@ -289,6 +291,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::SUPPORT_ORDER_TRANSFER_POST, transfer::submit_transfer)
         .route(&routes::SUPPORT_ORDER_ANSWERS, answers::show_answers_form)
         .route(&routes::SUPPORT_ORDER_ANSWERS_POST, answers::submit_answers)
+        .route(&routes::SUPPORT_ORDER_ATTENDEES, attendees::show_names_form)
+        .route(&routes::SUPPORT_ORDER_ATTENDEES_POST, attendees::submit_names)
         .route(&routes::SUPPORT_ORDER_REFUND, refunds::show_refund_form)
         .route(&routes::SUPPORT_ORDER_REFUND_POST, refunds::issue_refund)
         .route(&routes::SUPPORT_ORDER_EXCHANGE, exchange::show_exchange)

@@ -19,6 +19,7 @@ use serde::Deserialize;
 use super::basket::{Basket, BasketLookup, checkout_path, other_link_holds, parse_holds, selection_path};
 use super::basket_cookie::BasketCookie;
 use super::checkout_access::{checkout_proof_cookie, grant_booking, previous_attempt, redirect_to_booking};
+use super::checkout_attendees::submitted_names;
 use super::checkout_choices::{apply_choices, refresh_prices, share_codes};
 use super::checkout_form::{CheckoutForm, Feedback};
 use super::checkout_gift_cards::remembered_cards;
@@ -282,11 +283,13 @@ async fn book(
     let context = page_context.context();
     let key = posted.idempotency_key();
     if is_single {
+        input.names = submitted_names(page_context, basket, first, form)?;
         return use_cases::book_hold(&context, key, first.id, Some(first.hold.secret), input).await;
     }
     let mut items = basket.items();
     for (item, line) in items.iter_mut().zip(&basket.lines) {
         item.answers = form.answers(basket, line)?;
+        item.names = submitted_names(page_context, basket, line, form)?;
     }
     Ok(use_cases::book_basket(&context, key, items, input).await?.first_order)
 }

@@ -20,9 +20,11 @@ use marquee_services::selling::{LegalSeller, PerformanceDetails};
 use marquee_texts::{FormattedTime, Language, Texts};
 use serde_json::{Value, json};
 
+use super::attendees::NameGroup;
 use super::bank_transfer::BankTransferChoice;
 use super::basket::{Basket, BasketLine, format_holds, selection_path};
 use super::basket_cookie::{BasketCookie, BasketLink, basket_links};
+use super::checkout_attendees::name_groups;
 use super::checkout_choices::can_change;
 use super::checkout_codes::CodeView;
 use super::checkout_form::{CheckoutForm, Feedback, QuestionView};
@@ -91,6 +93,7 @@ struct CheckoutPage {
     email_fault: String,
     name_fault: String,
     questions: Vec<QuestionView>,
+    attendees: Vec<NameGroup>,
     billing_address: String,
     billing_fault: String,
     /// Label of the marketing checkbox, if it is offered.
@@ -262,7 +265,11 @@ async fn build_page(
             || basket.lines.iter().all(|line| line.hold.performance != lost.performance.id)
     });
     let policies = basket.lines.iter().map(|line| {
-        (line.details.event.facts.title.clone(), cancellation_policy_text(page_context, line, now_ms))
+        let mut terms = cancellation_policy_text(page_context, line, now_ms);
+        if selling.ticket_policy(line.details.event.id).forbids_transfers {
+            terms = format!("{terms} {}", texts.t("attendees-no-transfers"));
+        }
+        (line.details.event.facts.title.clone(), terms)
     });
     let has_gateway = page_context.app.replica.context().has_gateway();
     Ok(CheckoutPage {
@@ -310,6 +317,7 @@ async fn build_page(
         email_fault: feedback.fault_at("email"),
         name_fault: feedback.fault_at("name"),
         questions: QuestionView::list(basket, form, &feedback),
+        attendees: name_groups(page_context, basket, form, &feedback)?,
         billing_address: form.field("billing_address").to_owned(),
         billing_fault: feedback.fault_at("billing_address"),
         consent_label: super::consent::checkbox_label(page_context, details),

@@ -1,5 +1,6 @@
 //! Pages for choosing seats, paying, and managing bookings and tickets.
 
+pub(crate) mod attendees;
 pub(crate) mod bank_transfer;
 pub(crate) mod basket;
 pub(crate) mod basket_cookie;
@@ -8,6 +9,7 @@ pub(crate) mod bookings;
 pub(crate) mod cancellation;
 pub(crate) mod checkout;
 mod checkout_access;
+mod checkout_attendees;
 mod checkout_choices;
 mod checkout_codes;
 mod checkout_form;

@@ -24,6 +24,7 @@ use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::permissions::{CallerCredentials, TicketRole};
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::use_cases::{self, Contact};
 use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
@@ -53,6 +54,9 @@ struct TicketPage {
     /// Expiry of the offline copy of this page, in Unix milliseconds.
     keep_until_ms: u64,
     passing: Option<TransferControls>,
+    allows_transfers: bool,
+    /// The name that staff entered for the ticket.
+    attendee: Option<String>,
     /// Link with which a guest can open the ticket on another device.
     guest_link: Option<String>,
 }
@@ -277,6 +281,8 @@ fn build_ticket_page(
             &door,
             &here,
         ),
+        allows_transfers: !selling.ticket_policy(order.event).forbids_transfers,
+        attendee: RemoteRecords::none().attendees(selling, order)?.get(position).map(str::to_owned),
         guest_link: guest.map(|gift| bookings::ticket_link(id, &guest_tokens::encode(gift.secret))),
         here,
     })

@@ -58,7 +58,8 @@ impl TransferControls {
             })
         });
         let index = usize::from(index);
-        let is_permitted = order.permits(Action::Transfer, Party::Holder, index, door.is_used(index)).is_ok();
+        let is_permitted = order.permits(Action::Transfer, Party::Holder, index, door.is_used(index)).is_ok()
+            && !page_context.app.selling.ticket_policy(order.event).forbids_transfers;
         Some(Self {
             transfer: (is_permitted && offered.is_none()).then(|| format!("{base}/transfer")),
             offered,

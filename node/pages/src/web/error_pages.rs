@@ -111,10 +111,11 @@ impl ProblemText {
 }
 
 /// English field errors and the message keys of their translations.
-const FIELD_ERROR_TRANSLATIONS: [(&str, &str); 16] = [
+const FIELD_ERROR_TRANSLATIONS: [(&str, &str); 17] = [
     ("must be a mobile number with its country code", "wrong-number"),
     ("must be an e-mail address, such as name@example.com", "wrong-email"),
     ("must be one line of 1 to 200 characters", "wrong-line"),
+    ("enter the name of each attendee", "attendees-missing"),
     ("must be a postal code of up to 20 letters, digits, blanks and hyphens", "wrong-zip"),
     (
         "a password has 8 to 256 characters, is not the e-mail address and none that is guessed first",

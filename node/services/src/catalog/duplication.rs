@@ -14,8 +14,8 @@ use super::terms::{TermsLayer, TermsRequest, TermsScope};
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
 use crate::{Problem, RequestContext};
 
-/// Creates a draft with an event's details, note, terms and images, and without performances. A retry with the same key
-/// completes the same draft.
+/// Creates a draft with an event's details, note, ticket policy, terms and images, and without performances. A retry with
+/// the same key completes the same draft.
 ///
 /// # Errors
 /// If the caller may not edit the event, or the copy would exceed a quota.
@@ -39,7 +39,8 @@ pub async fn duplicate_event(
     let step = |nth: u64| key.map(|key| derive_idempotency_key(key, nth));
     let note = context.replica().catalog_cache().read().visitor_note(source).map(str::to_owned);
     let action = Action::create_events(vec![(None, original.facts.clone())], true);
-    let event = writer.create_event(key, action, note).await?;
+    let policy = context.selling().ticket_policy(source);
+    let event = writer.create_event_with_policy(key, action, note, Some(policy)).await?;
     if layer.is_some() {
         let command = ExtendedCommand::SetEventTerms { by: writer.actor(), event, version: 0, layer };
         writer.submit_extended(step(0), command).await??;

@@ -6,6 +6,7 @@
 pub mod card_products;
 mod deletion;
 pub mod duplication;
+mod event_extensions;
 pub mod images;
 mod placement;
 pub mod planner;
@@ -20,7 +21,6 @@ mod step_keys;
 pub mod strict_times;
 pub mod terms;
 pub mod venue_updates;
-mod visitor_notes;
 
 #[doc(hidden)]
 pub use crate::compat::catalog::*;
@@ -38,6 +38,7 @@ use marquee_state::catalog::command::{
 use marquee_state::catalog::entity::{Performance, Schedule, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::rules::{TaxSetting, validate_currency_change};
+use marquee_state::catalog::terms::TicketPolicy;
 use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
 use marquee_state::catalog::{Catalog, SeatMap};
 use marquee_state::organizations::{Grant, OrganizationId, Resource, is_hall_shared_with};
@@ -74,7 +75,8 @@ pub struct CatalogWriter {
 /// Data that is stored with an action's result, and that the released action has no field for.
 enum ActionExtension {
     Terms(Box<RecordExtension>),
-    VisitorNotes(Vec<String>),
+    /// The notes for visitors and the ticket policies.
+    Events(Vec<String>, Vec<TicketPolicy>),
 }
 
 /// The reason a catalog write failed.
@@ -191,7 +193,9 @@ impl CatalogWriter {
             context.owning_group(Catalog::partition(&command), self.replica.id()) == self.replica.id();
         let answer = match extension {
             Some(ActionExtension::Terms(terms)) => self.submit_with_terms(key, command, terms).await?,
-            Some(ActionExtension::VisitorNotes(notes)) => self.submit_with_notes(key, command, notes).await?,
+            Some(ActionExtension::Events(notes, policies)) => {
+                self.submit_events(key, command, notes, policies).await?
+            }
             None => self.replica.submit_catalog(key, command).await?,
         };
         // `Replica::submit_catalog` waits only for writes to other groups, but a follower's copy also lags behind

@@ -1,5 +1,6 @@
 //! Maps the rejections of the ledger's extended commands to problems.
 
+use marquee_ledger::attendees::NamingRefusal;
 use marquee_ledger::basket::BasketRefusal;
 use marquee_ledger::commerce::StatementRefusal;
 use marquee_ledger::{ExtendedRefusal, Refusal};
@@ -26,6 +27,10 @@ impl From<ExtendedRefusal> for Problem {
             ExtendedRefusal::InvalidReversal(max) => {
                 Self::invalid("/amount", &format!("must be from 1 to {max}"))
             }
+            ExtendedRefusal::Naming(NamingRefusal::TooManyNames) => {
+                Self::invalid("/attendees", &refusal.to_string())
+            }
+            ExtendedRefusal::Naming(reason) => Self::new(kinds::NAME_LOCKED).detail(reason.to_string()),
             ExtendedRefusal::NoBuyer => Self::invalid("/answers", &refusal.to_string()),
             other => SalesError::from(other).into(),
         }
@@ -38,7 +43,7 @@ impl From<ExtendedRefusal> for SalesError {
         #[allow(clippy::wildcard_enum_match_arm, reason = "no caller expects the others")]
         match refusal {
             ExtendedRefusal::Base(refusal) => Self::Refused(refusal),
-            ExtendedRefusal::PeriodTooLong | ExtendedRefusal::Contact(_) => {
+            ExtendedRefusal::Naming(_) | ExtendedRefusal::PeriodTooLong | ExtendedRefusal::Contact(_) => {
                 Self::Refused(Refusal::Invalid(refusal.to_string()))
             }
             other => unexpected_outcome(&other),

@@ -412,6 +412,10 @@ kinds! {
         "Wait for the bank's decision. After a chargeback, the tickets are no longer valid.";
     TICKET_TRANSFERRED = 409 "ticket-transferred", "The ticket was transferred to someone else",
         "Ask its holder to transfer it back to the buyer's account, or contact the organizer.";
+    TRANSFERS_DISABLED = 409 "transfers-disabled", "The event does not allow ticket transfers",
+        "Only the organizer can transfer this ticket.";
+    NAME_LOCKED = 409 "name-locked", "The name on the ticket cannot be changed",
+        "The deadline has passed, or the ticket was used, transferred or canceled.";
     TICKET_OFFERED = 409 "ticket-offered", "The ticket has a pending transfer",
         "Wait until the transfer is accepted, or cancel it.";
     SOLD_AT_COUNTER = 409 "sold-at-counter", "The tickets were sold by a box office or reseller",

@@ -12,6 +12,7 @@
 //! **Architecture invariant**: handlers enter through [`use_cases`], and nothing here decides
 //! whether a seat is available.
 
+mod attendees;
 mod bank_transfers;
 pub(crate) mod baskets;
 pub mod branding;

@@ -7,6 +7,7 @@ use marquee_cluster::queries::order_records::{OrderRecords, OrderRecordsQuery};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::answers::AnswerChange;
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::office::door::TicketAttendance;
 use marquee_ledger::packages::PackageSale;
@@ -149,6 +150,22 @@ impl RemoteRecords {
         }
         let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(String::new()) };
         Ok(snapshot.ledger()?.order_extension(order.id)?.card_message)
+    }
+
+    /// Returns the names on an order's tickets.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn attendees(&self, selling: &SalesService, order: &Order) -> Result<Attendees, Failure> {
+        if let Some(records) = self.0.get(&order.id) {
+            return Ok(records.attendees.clone());
+        }
+        let mut later = self.0.values().flat_map(|records| &records.later_attendees);
+        if let Some((_id, attendees)) = later.find(|(id, _attendees)| *id == order.id) {
+            return Ok(attendees.clone());
+        }
+        let Some(snapshot) = selling.door_snapshot(order)? else { return Ok(Attendees::default()) };
+        Ok(snapshot.ledger()?.attendees(order.id)?)
     }
 
     /// See [`SalesService::purchase`].

@@ -224,7 +224,7 @@ async fn exports_name_add_ons_and_keep_a_column_for_a_replaced_question() {
         let lines: Vec<&str> = body_text(&table).lines().collect();
         assert!(
             lines[0].ends_with(&format!(
-                ",order_add_on_items,{columns},order_paid_elsewhere,{last},order_paid_gift_card,order_basket_share,package,seat_kind"
+                ",order_add_on_items,{columns},order_paid_elsewhere,{last},order_paid_gift_card,order_basket_share,package,seat_kind,attendee_name"
             )),
             "{lines:?}"
         );

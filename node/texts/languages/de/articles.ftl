@@ -27,7 +27,7 @@ art-no-email-find = Ist dort nichts, [lassen Sie sie noch einmal schicken], und 
 art-no-email-page = Hinein kommen Sie auch ohne sie: Die Codes stehen ebenso unter [Meine Buchungen].
 art-cannot-come = Ich kann nicht kommen
 art-cannot-come-back = Solange die Stornofrist läuft, können Sie Tickets zurückgeben. Wie viel Sie erhalten, steht bei Ihrer Buchung; hier lesen Sie, [wie Erstattungen funktionieren].
-art-cannot-come-give = Danach, oder wenn Sie nichts verlieren möchten, [geben Sie das Ticket weiter]: Das kostet nichts und geht bis zum Einlassende.
+art-cannot-come-give = Danach, oder wenn Sie nichts verlieren möchten, [geben Sie das Ticket weiter], sofern die Veranstaltung das erlaubt: Das kostet nichts und geht bis zum Einlassende.
 art-moved = Der Termin wurde verlegt oder abgesagt
 art-moved-valid = Wird ein Termin verlegt, gelten Ihre Tickets für den neuen, und wir schreiben Ihnen.
 art-moved-back = Können Sie dann nicht, geben Sie sie zurück: Nach einer Verlegung erhalten Sie eine Zeit lang alles zurück. Bis wann, steht bei Ihrer Buchung.
@@ -62,7 +62,7 @@ art-gift-cards-balance = Ein Restbetrag bleibt auf der Karte, und Erstattungen g
 
 art-season-tickets = Abonnements und Verlängerung
 art-season-tickets-buy = Wenn [Ihre Spielstätte] Abonnements verkauft, stehen sie auf ihrer Seite. Mit einem Festabo haben Sie an jedem Termin dieselben Plätze und einen Code pro Platz. Beim Wahlabo suchen Sie die Vorstellungen aus und erhalten für jede ein Ticket.
-art-season-tickets-miss = Wenn Sie an einem Termin verhindert sind, öffnen Sie ihn unter [Meine Buchungen]. Dort können Sie das Ticket weitergeben oder, wenn der Veranstalter es erlaubt, umtauschen. Für eine Erstattung wenden Sie sich an den Veranstalter.
+art-season-tickets-miss = Wenn Sie an einem Termin verhindert sind, öffnen Sie ihn unter [Meine Buchungen]. Dort können Sie das Ticket weitergeben oder umtauschen, wenn der Veranstalter es erlaubt. Für eine Erstattung wenden Sie sich an den Veranstalter.
 art-season-tickets-renew = Ein Abonnement verlängert sich nie automatisch. Bietet der Veranstalter eine Verlängerung an, bleiben Ihre Plätze bis zu einer Frist reserviert. Über die Links in Ihrer Einladung können Sie verlängern oder ablehnen.
 
 art-waiting-list = Ausverkauft: die Warteliste

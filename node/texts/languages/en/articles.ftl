@@ -27,7 +27,7 @@ art-no-email-find = If you cannot find it, [have it sent again]. If it still doe
 art-no-email-page = You can get in without it: your tickets are also in [My bookings].
 art-cannot-come = I cannot come
 art-cannot-come-back = You can return tickets until the cancellation deadline. Your booking shows how much you get back; see [how refunds work].
-art-cannot-come-give = Later, or if you would rather not lose anything, [give the ticket to somebody else]: it costs nothing, and works until the doors close.
+art-cannot-come-give = Later, or if you would rather not lose anything, [give the ticket to somebody else] if the event allows that: it costs nothing, and works until the doors close.
 art-moved = The date was moved or canceled
 art-moved-valid = If a date is moved, we will let you know, and your tickets stay valid for the new date.
 art-moved-back = If you cannot make the new date, you can cancel for a full refund. Your booking shows the deadline.
@@ -62,7 +62,7 @@ art-gift-cards-balance = Any unspent amount stays on the card, and refunds retur
 
 art-season-tickets = Season tickets and renewals
 art-season-tickets-buy = If [your venue] sells season tickets, its page lists them. A fixed series gives you the same seats on every date, with one code per seat. With a choose-your-own package, you pick the performances and get a ticket for each.
-art-season-tickets-miss = If you cannot attend one date, open it in [My bookings] to transfer the ticket, or to exchange it if the organizer allows that. For a refund, contact the organizer.
+art-season-tickets-miss = If you cannot attend one date, open it in [My bookings] to transfer or exchange the ticket, if the organizer allows that. For a refund, contact the organizer.
 art-season-tickets-renew = A season ticket never renews automatically. If the organizer offers a renewal, your seats are kept until a deadline. Use the links in your invitation to renew or decline.
 
 art-waiting-list = Sold out: joining the waiting list

@@ -27,7 +27,7 @@ art-no-email-find = Si no hay nada, [pida que se lo enviemos otra vez] a la dire
 art-no-email-page = Puede entrar sin él: los códigos también están en [Mis reservas].
 art-cannot-come = No puedo ir
 art-cannot-come-back = Mientras dure el plazo de cancelación, puede devolver entradas. Cuánto recupera figura en su reserva; aquí explicamos [cómo funcionan los reembolsos].
-art-cannot-come-give = Después, o si prefiere no perder nada, [ceda la entrada a otra persona]: no cuesta nada y se puede hasta que cierren las puertas.
+art-cannot-come-give = Después, o si prefiere no perder nada, [ceda la entrada a otra persona] si el evento lo permite: no cuesta nada y se puede hasta que cierren las puertas.
 art-moved = La fecha ha cambiado o se ha suspendido
 art-moved-valid = Si cambia la fecha, sus entradas valen para la nueva, y le escribimos.
 art-moved-back = Si entonces no puede ir, devuélvalas: tras un cambio de fecha recupera todo durante un tiempo. Hasta cuándo, figura en su reserva.
@@ -62,7 +62,7 @@ art-gift-cards-balance = El importe no gastado queda en la tarjeta, y los reembo
 
 art-season-tickets = Abonos de temporada y renovaciones
 art-season-tickets-buy = Si [su recinto] vende abonos, aparecen en su página. Un abono fijo le da las mismas butacas en todas las fechas, con un código por butaca. Con un abono a la carta, elige las funciones y recibe una entrada para cada una.
-art-season-tickets-miss = Si no puede asistir a una fecha, ábrala en [Mis reservas] para ceder la entrada o, si el organizador lo permite, cambiarla. Para un reembolso, diríjase al organizador.
+art-season-tickets-miss = Si no puede asistir a una fecha, ábrala en [Mis reservas] para ceder o cambiar la entrada, si el organizador lo permite. Para un reembolso, diríjase al organizador.
 art-season-tickets-renew = Un abono nunca se renueva automáticamente. Si el organizador ofrece la renovación, sus butacas se guardan hasta una fecha límite. Use los enlaces de su invitación para renovar o renunciar.
 
 art-waiting-list = Entradas agotadas: la lista de espera

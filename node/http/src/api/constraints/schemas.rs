@@ -65,6 +65,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
     };
     let person = || non_blank_line(NAME_CHARS_MAX);
     let holder = || optional_line(bookings::NAME_CHARS_MAX);
+    let attendees = || json!({"attendees": array_of(0..=TICKETS_PER_ORDER_MAX, holder())});
     let hold_options = || {
         json!({
             "promo_code": optional_line(ENTERED_CODE_CHARS_MAX), "add_ons": {"maxItems": marquee_ledger::pricing::MAX_RULES},
@@ -136,7 +137,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
                 "price_category": non_blank_line(KEY_CHARS_MAX), "email": email_constraint(),
             }),
         ),
-        ("GuestErasureForm", json!({"email": email_constraint()})),
+        ("GuestErasureForm", json!({"email": email_constraint(), "attendee_name": holder()})),
         ("WebhookEndpointForm", json!({"url": {"maxLength": URL_BYTES_MAX}, "kinds": happenings()})),
         ("WebhookEndpointPatch", json!({"url": {"maxLength": URL_BYTES_MAX}, "kinds": happenings()})),
         ("WebhookReplayForm", json!({"since": {"format": "date-time"}})),
@@ -239,6 +240,10 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ("Purchase", hold_options()),
         ("Purchase", checkout()),
         ("Booking", checkout()),
+        ("Booking", attendees()),
+        ("Purchase", attendees()),
+        ("BasketHold", attendees()),
+        ("AttendeeNames", json!({"names": {"maxProperties": TICKETS_PER_ORDER_MAX}})),
         ("JoinHoldsForm", json!({"holds": array_of(1..=MAX_HOLDS, json!({}))})),
         ("Basket", checkout()),
         (

@@ -39,7 +39,7 @@ pub(super) struct BasketForm {
     /// E-mail address for the tickets. Required for guests; defaults to the account's.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
-    /// The name on the tickets.
+    /// The buyer's name. Tickets without an attendee show it.
     name: Option<String>,
     /// Whether the buyer agreed to marketing e-mail from the seller. False does not withdraw earlier consent.
     #[serde(default)]
@@ -58,7 +58,7 @@ pub(super) struct BasketForm {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct JoinHoldsForm {
-    /// All holds of the basket. Their answers are not stored.
+    /// All holds of the basket. Their answers and attendees are not stored.
     holds: Vec<BasketHoldForm>,
 }
 
@@ -74,6 +74,9 @@ struct BasketHoldForm {
     hold_token: Option<String>,
     /// Answers for this hold only. They override those for the whole basket.
     answers: Option<BTreeMap<String, String>>,
+    /// A name for each ticket, in the order of the hold's seats. For a package, the names of one hold cover all.
+    #[serde(default)]
+    attendees: Vec<String>,
 }
 
 /// The bookings that share one payment.
@@ -96,6 +99,7 @@ impl BasketHoldForm {
         let token = self.hold_token.as_deref().map(|text| guest_tokens::decode(text).ok_or_else(unknown));
         let mut item = BasketItem::new(self.hold_id, token.transpose()?);
         item.answers = validate_answers(self.answers.unwrap_or_default())?;
+        item.names = self.attendees;
         Ok(item)
     }
 }

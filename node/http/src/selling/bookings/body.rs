@@ -1,5 +1,6 @@
 //! JSON representations of orders and tickets.
 
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::command::CancellingParty;
 use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::order::{Order, OrderAction, PaymentStatus, Ticket};
@@ -237,6 +238,9 @@ pub struct TicketBody {
     /// as `code`, and lists that span venues may omit it.
     #[serde(skip_serializing_if = "Option::is_none")]
     series_barcode: Option<String>,
+    /// The name that was entered for this ticket. Omitted if there is none; the ticket then shows its holder's name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    attendee: Option<String>,
     /// The ticket holder, if not the buyer.
     holder: Option<TicketHolderBody>,
     /// Name of the person who transferred the ticket to its holder.
@@ -386,9 +390,10 @@ impl<'a> OrderRenderer<'a> {
         // An index fits in a `u8`, because an order has at most 200 tickets.
         let cancellable_tickets = cancellable.iter().map(|index| order.id.ticket(*index as u8)).collect();
         let exchangeable = order.exchangeable_by_buyer(performance.rules(), &door.used, now_ms);
+        let attendees = self.records.attendees(selling, order)?;
         let tickets = (0..).zip(&order.tickets);
-        let tickets =
-            tickets.map(|(index, ticket)| self.render_ticket(&view, index, ticket, &door, credentials));
+        let tickets = tickets
+            .map(|(index, ticket)| self.render_ticket(&view, index, ticket, &door, &attendees, credentials));
         let platform_fee = view.platform_fee.filter(|_fee| is_for_seller);
         let PriceBreakdown { net, tax, tax_totals, promo_code, lines } =
             PriceBreakdown::new(order.pricing.as_deref(), order.currency);
@@ -471,6 +476,7 @@ impl<'a> OrderRenderer<'a> {
         index: u8,
         ticket: &Ticket,
         door: &DoorStatus,
+        attendees: &Attendees,
         credentials: &CallerCredentials,
     ) -> TicketBody {
         let (order, place) = (view.order, &ticket.place);
@@ -504,6 +510,10 @@ impl<'a> OrderRenderer<'a> {
             price: MoneyBody::new(place.price, order.currency),
             code,
             series_barcode,
+            attendee: attendees
+                .get(index.into())
+                .filter(|_name| role != Some(TicketRole::Invited))
+                .map(str::to_owned),
             given_by: ticket.gift.as_ref().map(|gift| gift.from.name.clone()),
             holder: ticket.gift.as_ref().map(|gift| TicketHolderBody {
                 name: gift.holder.name.clone(),

@@ -1,5 +1,6 @@
 //! Booking routes: orders, payment, cancellation and refunds.
 
+mod attendees;
 mod baskets;
 pub mod body;
 pub mod buyer_change;
@@ -73,6 +74,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::MY_BOOKINGS, routes!(list_my_bookings))
         .api_route(&routes::BOOKING, routes!(read_booking))
         .api_route(&routes::BOOKING_PATCH, routes!(buyer_change::patch_buyer))
+        .api_route(&routes::BOOKING_ATTENDEES, routes!(attendees::name_tickets))
         .api_route(&routes::BOOKING_TICKETS, routes!(download_tickets_pdf))
         .api_route(&routes::BOOKING_CANCELLATION, routes!(cancel_booking))
         .api_route(&routes::BOOKING_PURCHASE_CANCELLATION, routes!(purchase_cancellation::cancel_purchase))
@@ -108,8 +110,11 @@ struct BookHoldForm {
     /// E-mail address for the tickets. Required for guests; defaults to the account's. An exchange keeps its buyer.
     #[schema(example = "ada@example.com")]
     email: Option<String>,
-    /// The name on the tickets.
+    /// The buyer's name. Tickets without an attendee show it.
     name: Option<String>,
+    /// A name for each ticket, in the order of the booking's `tickets`. The list may be shorter, and a name may be empty.
+    #[serde(default)]
+    attendees: Vec<String>,
     /// Whether the buyer agreed to marketing e-mail from the event's organization. False does not withdraw earlier
     /// consent.
     #[serde(default)]
@@ -146,8 +151,11 @@ struct DirectPurchaseForm {
     gift_cards: Vec<String>,
     /// E-mail address for the tickets. Required for guests; defaults to the account's.
     email: Option<String>,
-    /// The name on the tickets.
+    /// The buyer's name. Tickets without an attendee show it.
     name: Option<String>,
+    /// A name for each ticket, in the order of the booking's `tickets`. The list may be shorter, and a name may be empty.
+    #[serde(default)]
+    attendees: Vec<String>,
     /// Whether the buyer agreed to marketing e-mail from the event's organization. False does not withdraw earlier
     /// consent.
     #[serde(default)]
@@ -265,6 +273,7 @@ async fn book_hold(
     let mut input = OrderInput::new(storefront.bookings_url());
     (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
+    input.names = body.attendees;
     input.gift_cards = body.gift_cards;
     input.expected_rest = body.expected_rest;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
@@ -304,6 +313,7 @@ async fn hold_and_book(
     (input.contact, input.marketing_consent) = (Contact::new(body.email, body.name), body.marketing_consent);
     input.checkout = validate_checkout(body.expected_total, body.answers, body.billing_address.as_deref())?;
     input.campaign = validate_campaign(body.campaign.as_ref())?;
+    input.names = body.attendees;
     input.gift_cards = body.gift_cards;
     (input.method, input.gateway) = (Some(body.payment.method), body.payment.gateway);
     let options =

@@ -1,5 +1,5 @@
-//! Builds the text of a wallet pass. A pass contains no name or price, because after a ticket transfer the
-//! previous holder's phone still receives updates to the voided pass.
+//! Builds the text of a wallet pass. A pass contains no price, and names its attendee only while it admits, because after
+//! a ticket transfer the previous holder's phone still receives updates to the voided pass.
 
 use marquee_cluster::replica::Failure;
 use marquee_formats::calendar;
@@ -99,6 +99,9 @@ impl PassComposer for App {
             notes.push(field("org-formats", &presentation_formats_text(texts, performance)));
         }
         if code.is_some() {
+            let attendees = records.attendees(&self.selling, order)?;
+            let attendee = id.ticket.index().and_then(|index| attendees.get(index.into()));
+            notes.splice(0..0, attendee.map(|name| field("printed-name", name)));
             let start = texts.format_time(performance.schedule.starts_at_ms, &showing.zone, 0);
             let day = format_program_day(texts, performance.schedule.starts_at_ms, &showing.zone, 0);
             notes.extend(late_show_label(texts, &day, &start).map(|night| field("wallet-start", &night)));

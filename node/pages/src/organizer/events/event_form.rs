@@ -15,6 +15,7 @@ use marquee_state::catalog::validation::{
 };
 use marquee_state::catalog::{EventKind, VenueKind};
 
+use super::ticket_policy::{parse_policy, policy_group, push_policy};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
@@ -82,8 +83,10 @@ pub(in crate::organizer) async fn create_event(
     let action = parse_event_form(&organizer.localizer, &mut form_state)
         .map(|facts| Action::create_events(vec![(key, facts)], as_draft));
     let note = parse_note(&mut form_state);
+    let policy = parse_policy(&mut form_state);
     if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
-        let result = organizer.writer.create_event(posted.idempotency_key(), action, note).await;
+        let result =
+            organizer.writer.create_event_with_policy(posted.idempotency_key(), action, note, policy).await;
         if let Some(id) = form_state.record_result(result, field_for_pointer)? {
             return Ok(redirect_to(&format!("/organizer/events/{id}")));
         }
@@ -139,8 +142,9 @@ pub(in crate::organizer) async fn update_event(
         facts,
     });
     let notes = parse_note(&mut form_state).into_iter().collect();
+    let policies = parse_policy(&mut form_state).into_iter().collect();
     if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
-        let result = organizer.writer.write_with_notes(posted.idempotency_key(), action, notes).await;
+        let result = organizer.writer.write_events(posted.idempotency_key(), action, notes, policies).await;
         if form_state.record_result(result, field_for_pointer)?.is_some() {
             return Ok(redirect_to(&format!("/organizer/events/{id}")));
         }
@@ -205,6 +209,7 @@ fn event_to_fields(organizer: &OrganizerContext, event: &Event) -> FormValues {
     let mut fields = form_json::document_to_fields(&groups, &EventForm::from_event(event));
     let catalog = organizer.app.replica.catalog_cache().read();
     fields.push(NOTE_FIELD, catalog.visitor_note(event.id).unwrap_or_default().to_owned());
+    push_policy(&mut fields, catalog.ticket_policy(event.id));
     fields.push("version", event.stamp.version.to_string());
     fields
 }
@@ -285,6 +290,7 @@ fn visible_groups(localizer: &Localizer, is_new: bool, values: &FormValues) -> V
     if let Some(about) = groups.first_mut() {
         about.fields.push(note);
     }
+    groups.push(policy_group(localizer));
     for group in &mut groups {
         if group.fields.iter().any(|field| !values.get_list(&field.name).is_empty()) {
             group.condition = None;
@@ -295,7 +301,7 @@ fn visible_groups(localizer: &Localizer, is_new: bool, values: &FormValues) -> V
 
 fn field_for_pointer(pointer: &str) -> String {
     // Events are created in batches, so error pointers for a new event start with `events/0/`.
-    first_pointer_segment(pointer.trim_start_matches("events/0/"))
+    first_pointer_segment(pointer.trim_start_matches("events/0/").trim_start_matches("ticket_policy/"))
 }
 
 /// Returns `None` for a form without the field, such as one that an older node has served.

@@ -13,3 +13,4 @@ mod performance_table;
 pub(super) mod publishing;
 pub(super) mod scheduled_emails;
 pub(super) mod standing_event;
+mod ticket_policy;

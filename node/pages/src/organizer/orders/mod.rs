@@ -1,6 +1,7 @@
 //! Orders and customers, and the actions that staff take on them.
 
 pub(super) mod answers;
+pub(super) mod attendees;
 pub(super) mod change_buyer;
 pub(super) mod customer;
 pub(super) mod customers;

@@ -12,6 +12,7 @@ use marquee_ledger::{BookingNumber, Order, OrderId, levels};
 use marquee_services::office::{office_level, read_ledger};
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::permissions::{OrderRole, TicketRole};
+use marquee_services::selling::use_cases;
 use marquee_state::organizations::Permission;
 use marquee_texts::FormattedTime;
 
@@ -54,6 +55,7 @@ pub(in crate::organizer) struct ItemSection {
     pub(in crate::organizer) refund_key: Option<&'static str>,
     pub(in crate::organizer) can_exchange: bool,
     pub(in crate::organizer) can_transfer: bool,
+    pub(in crate::organizer) can_change_names: bool,
     pub(in crate::organizer) can_correct_answers: bool,
     /// The buyer's link to the item, if it differs from that of the purchase.
     pub(in crate::organizer) link: Option<String>,
@@ -68,6 +70,7 @@ pub(in crate::organizer) struct TicketRow {
     pub(in crate::organizer) label: String,
     pub(in crate::organizer) price: String,
     pub(in crate::organizer) status: Badge,
+    pub(in crate::organizer) attendee: Option<String>,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     pub(in crate::organizer) whose: Option<String>,
     /// The gift card or pass that was sold as this ticket.
@@ -175,6 +178,8 @@ impl ItemSection {
                 && has_purchase_actions(page_context, purchase)
                 && item.state == ItemState::Valid
                 && !item.seats.is_empty(),
+            can_change_names: can_edit
+                && !use_cases::nameable_tickets(&page_context.app, order, true)?.is_empty(),
             can_correct_answers: can_edit
                 && page_context.app.replica.feature_level() >= levels::ANSWER_CORRECTIONS
                 && !order.correctable_questions(&details.performance.rules().questions).is_empty(),
@@ -208,6 +213,7 @@ fn ticket_rows(
     let hall = selling.seat_map(performance)?;
     let door = selling.door_status(order)?;
     let view = OrderView::new(order);
+    let attendees = read_ledger(&organizer.app.replica, |ledger| ledger.attendees(order.id))?;
     let has_cards =
         !item.kind.is_admission() && matches!(order.status, OrderStatus::Booked | OrderStatus::Cancelled);
     let rows = (0..=u8::MAX).zip(&order.tickets).zip(attendance).map(|((index, ticket), scans)| {
@@ -236,6 +242,7 @@ fn ticket_rows(
             }),
             price: localizer.format_money(ticket.place.price, order.currency),
             status,
+            attendee: attendees.get(index.into()).map(str::to_owned),
             whose: describe_recipient(localizer.texts(), ticket, Some(TicketRole::Of(OrderRole::Seller))),
         })
     });

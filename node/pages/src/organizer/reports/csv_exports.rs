@@ -218,7 +218,9 @@ async fn stream_orders(
     more_columns.push(Cell::text("old_order_number"));
     more_columns.extend(last_columns.map(Cell::text));
     more_columns.push(Cell::text("package"));
-    more_columns.extend(matches!(per, RowUnit::Ticket).then(|| Cell::text("seat_kind")));
+    if matches!(per, RowUnit::Ticket) {
+        more_columns.extend(["seat_kind", "attendee_name"].map(Cell::text));
+    }
     let app = app.clone();
     let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
         next_rows(app.clone(), reader, per, keys.clone())
@@ -277,7 +279,10 @@ fn build_rows(
             let share = || Cell::Money(basket_share(exported), exported.order.currency);
             row.push(if nth == 0 { share() } else { Cell::Empty });
             row.push(exported.order.package_name().map_or(Cell::Empty, Cell::text));
-            row.extend(seat_kinds.get(nth).map(|kind| kind.map_or(Cell::Empty, Cell::text)));
+            if let Some(kind) = seat_kinds.get(nth) {
+                row.push(kind.map_or(Cell::Empty, Cell::text));
+                row.push(Cell::text(exported.attendees.ticket_name(&exported.order, nth)));
+            }
         }
     }
     Ok(rows)

@@ -1,4 +1,4 @@
-//! Reads the orders of an export in batches, with their payments, admissions and campaigns.
+//! Reads the orders of an export in batches, with their payments, admissions, names and campaigns.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,6 +8,7 @@ use marquee_cluster::queries::orders::{FirstEntriesQuery, OrderPaymentsQuery, Us
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::{App, Problem, kinds};
+use marquee_ledger::attendees::Attendees;
 use marquee_ledger::campaigns::Campaign;
 use marquee_ledger::commerce::{Payment, Purchase, Seller, Tender, owed_refunds};
 use marquee_ledger::money::PostingAccount;
@@ -39,6 +40,7 @@ pub(in crate::organizer) struct ExportedOrder {
     /// The cash rounding of balances that a till settled after the sale.
     pub(in crate::organizer) settled_rounding: i64,
     pub(in crate::organizer) campaign: Option<Campaign>,
+    pub(in crate::organizer) attendees: Attendees,
 }
 
 pub(in crate::organizer) struct OrderReader {
@@ -76,6 +78,7 @@ impl OrderReader {
                 refunds_owed,
                 settled_rounding: 0,
                 campaign: None,
+                attendees: Attendees::default(),
             });
         }
         let mut result = add_details(&app.replica, &mut batch).await;
@@ -84,7 +87,12 @@ impl OrderReader {
             result = add_details(&app.replica, &mut batch).await;
         }
         result?;
-        add_purchase_amounts(app, &mut batch).await?;
+        let ids: Vec<OrderId> = batch.iter().map(|exported| exported.order.id).collect();
+        let records = RemoteRecords::fetch(&app.replica, &ids).await?;
+        for exported in &mut batch {
+            exported.attendees = records.attendees(&app.selling, &exported.order)?;
+        }
+        add_purchase_amounts(app, &records, &mut batch)?;
         Ok(Some(batch))
     }
 
@@ -117,18 +125,18 @@ impl OrderReader {
 
 /// Counts each unpaid refund for the order that granted it, instead of the one that has the payment, and reads the rounding
 /// of settlements. Only the purchase has those amounts.
-async fn add_purchase_amounts(app: &App, batch: &mut [ExportedOrder]) -> Result<(), Failure> {
+fn add_purchase_amounts(
+    app: &App,
+    records: &RemoteRecords,
+    batch: &mut [ExportedOrder],
+) -> Result<(), Failure> {
     let has_later_cash = |exported: &ExportedOrder| {
         exported.order.choice.method != "cash"
             && exported.payments.iter().any(|payment| payment.tender == Tender::Cash)
     };
-    let mut sharing: Vec<&mut ExportedOrder> = batch
-        .iter_mut()
-        .filter(|exported| exported.order.may_share_refunds() || has_later_cash(exported))
-        .collect();
-    let ids: Vec<OrderId> = sharing.iter().map(|exported| exported.order.id).collect();
-    let records = RemoteRecords::fetch(&app.replica, &ids).await?;
-    for exported in &mut sharing {
+    for exported in
+        batch.iter_mut().filter(|exported| exported.order.may_share_refunds() || has_later_cash(exported))
+    {
         let view = records.purchase_view(&app.selling, &exported.order)?;
         exported.settled_rounding = view.account().map_or(0, |account| account.cash_rounding);
         if exported.order.may_share_refunds() {

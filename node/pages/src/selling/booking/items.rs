@@ -14,6 +14,7 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::selling::door_status::DoorStatus;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::permissions::{CallerCredentials, OrderRole};
+use marquee_services::selling::use_cases;
 use marquee_state::levels;
 use marquee_texts::FormattedTime;
 
@@ -58,6 +59,7 @@ pub(super) struct ItemView {
     pub(super) covers: Option<String>,
     pub(super) can_cancel: bool,
     pub(super) can_exchange: bool,
+    pub(super) can_change_names: bool,
     /// Set for a season ticket, whose terms do not state it.
     pub(super) exchange_deadline: Option<String>,
     /// The refund policy. `None` if no tickets are left to cancel.
@@ -189,6 +191,8 @@ impl ItemView {
             // A subscriber would give up the seat for nothing, unless the performance was rescheduled.
             can_cancel: can_cancel && (!item.kind.is_in_package() || now_ms < order.whole_until_ms),
             can_exchange,
+            can_change_names: *role == OrderRole::Buyer
+                && !use_cases::nameable_tickets(&page_context.app, order, false)?.is_empty(),
             exchange_deadline: (can_exchange && item.kind.is_in_package())
                 .then(|| context.time(order.cancel_until_ms).text),
             policy: has_tickets.then(|| context.refund_terms()),

@@ -12,6 +12,7 @@ use marquee_ledger::rules::{Action, Party};
 use marquee_print::qr_code::QrMatrix;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::order_view::OrderView;
+use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_texts::Texts;
 
 use super::items::ItemContext;
@@ -35,6 +36,7 @@ pub(super) struct TicketView {
     pub(super) series_hint_key: &'static str,
     /// States the performances to which the series barcode in `qr` admits.
     pub(super) series_scope: Option<String>,
+    pub(super) attendee: Option<String>,
     /// The holder or the recipient of a pending transfer, if that is not the buyer.
     pub(super) whose: Option<String>,
     /// The reason why the ticket does not admit, or why the buyer cannot cancel it.
@@ -52,6 +54,7 @@ impl TicketView {
         let performance = &item.performance.performance;
         let hall = selling.seat_map(performance)?;
         let view = OrderView::new(order);
+        let attendees = RemoteRecords::none().attendees(selling, order)?;
         let is_next = codes.first().is_some_and(|code| code.items[0] == *position);
         let render_qr: fn(&str) -> String = if is_next { render_qr_svg } else { render_qr_image };
         let tickets = order.tickets.iter().zip(0u8..).map(|(ticket, index)| {
@@ -81,6 +84,7 @@ impl TicketView {
                 is_series: code.is_some_and(|code| code.is_series),
                 series_hint_key: pass_key("booking-use-series-code", !context.item.performance.has_seats()),
                 series_scope: shown.filter(|code| code.is_series).map(|code| context.series_scope(code)),
+                attendee: attendees.get(offset).map(str::to_owned),
                 whose: describe_recipient(texts, ticket, role).filter(|_whose| !shows_offer),
                 restriction,
                 passing: passing.map(|passing| TransferControls { covers: context.covers(), ..passing }),

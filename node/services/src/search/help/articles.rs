@@ -140,6 +140,7 @@ pub(super) const ALL: &[HelpArticle] = &[
         paragraphs: &[
             link("art-transfer-how", "/bookings"),
             text("art-transfer-accept"),
+            text("art-transfer-policy"),
             link("art-transfer-resale", "/help/refunds"),
         ],
         keywords: "keywords-transfer",

@@ -5,6 +5,7 @@ use marquee_ledger::basket::{BasketHold, MAX_HOLDS, PlacedBasket};
 use marquee_ledger::command::Secret;
 use marquee_ledger::{ExtendedCommand, HoldId, RequestKey};
 
+use super::attendees::validate_names;
 use super::checkout::missing_payment;
 use super::held_checkout::{HeldCheckout, OrderCommand};
 use super::{OrderInput, hold_secret};
@@ -20,13 +21,15 @@ pub struct BasketItem {
     pub token: Option<Secret>,
     /// Answers for this hold only, by question key. They override those for the whole basket.
     pub answers: Vec<(String, String)>,
+    /// The attendees, in the order of the hold's tickets. For a package, the names of one hold cover all.
+    pub names: Vec<String>,
 }
 
 impl BasketItem {
-    /// Creates an item without answers of its own.
+    /// Creates an item without names or answers of its own.
     #[must_use]
     pub const fn new(hold: HoldId, token: Option<Secret>) -> Self {
-        Self { hold, token, answers: Vec::new() }
+        Self { hold, token, answers: Vec::new(), names: Vec::new() }
     }
 }
 
@@ -75,7 +78,7 @@ pub async fn book_basket(
 fn resolve_tokens(context: &RequestContext, items: Vec<BasketItem>) -> Result<Vec<BasketHold>, Problem> {
     let first = items.first().filter(|_first| items.len() <= MAX_HOLDS).ok_or_else(basket_limit)?.hold;
     let mut holds = Vec::with_capacity(items.len());
-    for BasketItem { hold, token, answers } in items {
+    for BasketItem { hold, token, answers, names } in items {
         // Another venue may belong to another group.
         if hold.partition() != first.partition() {
             return Err(about_hold(Problem::new(kinds::PAID_SEPARATELY), hold));
@@ -83,6 +86,7 @@ fn resolve_tokens(context: &RequestContext, items: Vec<BasketItem>) -> Result<Ve
         let secret = hold_secret(context, hold, token).map_err(|problem| about_hold(problem, hold))?;
         let mut item = BasketHold::new(hold, secret);
         item.answers = answers;
+        item.names = validate_names(context, &names).map_err(|problem| about_hold(problem, hold))?;
         holds.push(item);
     }
     Ok(holds)

@@ -12,6 +12,7 @@ use marquee_ledger::order_extension::OrderExtension;
 use marquee_ledger::placement::{OrderPlacement, OrderSeats};
 use marquee_ledger::{HoldId, OrderId, PerformanceId, RequestKey};
 
+use super::attendees::validate_names;
 use super::held_checkout::{HeldCheckout, OrderCommand};
 use super::{BasketItem, Contact, admit_hold, book_basket, hold_secret, place_hold, seat_problem};
 use crate::quotas::Quotas;
@@ -41,6 +42,8 @@ pub struct OrderInput {
     pub campaign: Option<Box<Campaign>>,
     /// Further data to store with the order.
     pub extension: OrderExtension,
+    /// The attendees of a single order, in the order of its tickets. A basket has them in its items.
+    pub names: Vec<String>,
     /// The gift cards and passes that pay first, each as `CODE` or `CODE:PIN`.
     pub gift_cards: Vec<String>,
     /// The amount that the buyer agreed to pay besides the cards, in minor units.
@@ -96,6 +99,7 @@ impl OrderInput {
             checkout,
             campaign,
             extension,
+            names,
             gift_cards: _,
             expected_rest,
             return_url,
@@ -125,7 +129,8 @@ impl OrderInput {
         };
         // The ledger's commands encode "no buyer" as an empty one.
         let buyer = if skips_buyer { Buyer::default() } else { contact.into_caller(context).await? };
-        Ok(ValidatedInput { buyer, payment, campaign, extension, cards, expected_rest })
+        let names = validate_names(context, &names)?;
+        Ok(ValidatedInput { buyer, payment, campaign, extension, names, cards, expected_rest })
     }
 }
 
@@ -135,13 +140,19 @@ pub(super) struct ValidatedInput {
     payment: PaymentChoice,
     campaign: Option<Box<Campaign>>,
     extension: OrderExtension,
+    names: Vec<String>,
     cards: Vec<CardCredential>,
     expected_rest: Option<i64>,
 }
 
 impl ValidatedInput {
-    pub(super) fn into_basket(self, holds: Vec<BasketHold>) -> BasketOrder {
-        let Self { buyer, payment, campaign, extension, cards, expected_rest } = self;
+    pub(super) fn into_basket(self, mut holds: Vec<BasketHold>) -> BasketOrder {
+        let Self { buyer, payment, campaign, extension, names, cards, expected_rest } = self;
+        if let [only] = holds.as_mut_slice()
+            && !names.is_empty()
+        {
+            only.names = names;
+        }
         let mut basket = BasketOrder::new(holds, buyer, payment);
         basket.campaign = campaign;
         basket.extension = extension;
@@ -152,10 +163,11 @@ impl ValidatedInput {
 
     /// The input must have no cards, because only a basket can carry them.
     fn into_placement(self, seats: OrderSeats) -> OrderPlacement {
-        let Self { buyer, payment, campaign, extension, cards: _, expected_rest: _ } = self;
+        let Self { buyer, payment, campaign, extension, names, cards: _, expected_rest: _ } = self;
         let mut placement = OrderPlacement::new(seats, buyer, payment);
         placement.campaign = campaign;
         placement.extension = extension;
+        placement.names = names;
         placement
     }
 }

@@ -13,7 +13,7 @@ use marquee_state::partition::Partition;
 
 use super::access::restrict_member_link;
 use super::waitlist::parse_guest_email;
-use super::{load_authorized_order, load_authorized_ticket};
+use super::{NAME_CHARS_MAX, load_authorized_order, load_authorized_ticket, validate_line};
 use crate::selling::erasure::GuestErasureReport;
 use crate::selling::permissions::{CallerCredentials, OrderRole, TicketRole};
 use crate::{NodeServices, Problem, RequestContext};
@@ -77,9 +77,27 @@ pub async fn erase_guest(
     email: &str,
     scans_all: bool,
 ) -> Result<GuestErasureReport, Problem> {
+    erase_guest_and_attendee(context, email, "", scans_all).await
+}
+
+/// Like [`erase_guest`], and also removes the name `attendee` from all tickets, unless it is empty.
+///
+/// # Errors
+/// `forbidden` or `invalid`.
+#[compile_once]
+pub async fn erase_guest_and_attendee(
+    context: &RequestContext,
+    email: &str,
+    attendee: &str,
+    scans_all: bool,
+) -> Result<GuestErasureReport, Problem> {
     let by = context.require(Role::Support)?.account;
     let email = parse_guest_email(Some(email))?;
-    let report = context.selling().erase_guest_with_report(&email, scans_all).await?;
+    let attendee = validate_line(attendee, "/attendee_name", NAME_CHARS_MAX)?;
+    let mut report = context.selling().erase_guest_with_report(&email, scans_all).await?;
+    if !attendee.is_empty() {
+        context.selling().erase_attendee(&attendee, &mut report.erasure).await?;
+    }
     let (erased, deferred) = (report.erasure.erased.len(), report.erasure.deferred.len());
     tracing::info!(%by, erased, deferred, has_more = report.erasure.has_more, "support erased a guest");
     Ok(report)

@@ -2,6 +2,7 @@
 
 mod access;
 mod after_sales;
+mod attendees;
 mod balances;
 mod baskets;
 mod checkout;
@@ -21,6 +22,7 @@ mod wallet_passes;
 
 pub use access::*;
 pub use after_sales::*;
+pub use attendees::*;
 pub use balances::*;
 pub use baskets::*;
 pub use checkout::*;

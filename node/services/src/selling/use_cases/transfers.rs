@@ -17,12 +17,13 @@ use crate::office::office_level;
 use crate::quotas::Quotas;
 use crate::selling::permissions::{CallerCredentials, TicketRole, transfer_token};
 use crate::selling::unpaid_limit::ClientNetwork;
-use crate::{NodeServices, Problem, RequestContext};
+use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// Starts a transfer. The ticket's code stops working.
 ///
 /// # Errors
-/// If the caller is not the holder or authorized staff, the recipient is invalid, or the ledger rejects the transfer.
+/// If the caller is not the holder or authorized staff, the event forbids transfers by holders, the recipient is invalid,
+/// or the ledger rejects the transfer.
 #[compile_once]
 pub async fn transfer_ticket(
     context: &RequestContext,
@@ -34,7 +35,17 @@ pub async fn transfer_ticket(
         return transfer_as_staff(context, key, id.order(), vec![id], Some(recipient)).await;
     }
     authorize_transfer(context.node(), id, &context.credentials())?;
-    Ok(context.selling().transfer_ticket(key, id, recipient.into_recipient(context)?).await?)
+    let recipient = recipient.into_recipient(context)?;
+    let (order, index, role) = load_authorized_ticket(context.node(), id, &context.credentials())?;
+    // The retry of a transfer that started in time still succeeds.
+    let is_pending = order.tickets[usize::from(index)].offered.as_ref() == Some(&recipient);
+    if role == TicketRole::Holder
+        && !is_pending
+        && context.selling().ticket_policy(order.event).forbids_transfers
+    {
+        return Err(Problem::new(kinds::TRANSFERS_DISABLED));
+    }
+    Ok(context.selling().transfer_ticket(key, id, recipient).await?)
 }
 
 /// Cancels a pending transfer.

@@ -1,0 +1,97 @@
+//! The names on tickets: an event's policy, the tickets that share a name, and the erasure of an attendee.
+
+use std::collections::BTreeMap;
+
+use marquee_cluster::queries::order_list::OrderFilter;
+use marquee_cluster::replica::Failure;
+use marquee_compile_once::compile_once;
+use marquee_ledger::attendees::NameChange;
+use marquee_ledger::{EventId, ExtendedCommand, Order, OrderId, TicketId, levels};
+use marquee_state::catalog::entity::Performance;
+use marquee_state::catalog::terms::TicketPolicy;
+
+use super::SalesService;
+use super::erasure::GuestErasure;
+use super::remote_records::RemoteRecords;
+use super::reports::scope::OrganizerScope;
+use crate::Problem;
+use crate::office::office_level;
+
+/// The number of orders per query of an erasure.
+const READ_BATCH_SIZE: usize = 200;
+
+impl SalesService {
+    /// Returns an event's rules for names and transfers.
+    #[must_use]
+    pub fn ticket_policy(&self, event: EventId) -> TicketPolicy {
+        self.0.replica.catalog_cache().read().ticket_policy(event)
+    }
+
+    /// Returns the time until which buyers can change the names on a performance's tickets, in Unix milliseconds. It is
+    /// `None` if the event asks for no names, or if its venue cannot store them yet.
+    #[must_use]
+    pub fn name_deadline_ms(&self, performance: &Performance) -> Option<u64> {
+        let policy = self.ticket_policy(performance.event);
+        let deadline_ms = policy.name_deadline_ms(performance.schedule.starts_at_ms)?;
+        (office_level(&self.0.replica, performance.id.office()) >= levels::NAMED_TICKETS)
+            .then_some(deadline_ms)
+    }
+
+    /// Removes a name from all tickets that have it, in any letter case, and adds their orders to `erasure`.
+    #[compile_once]
+    pub(crate) async fn erase_attendee(&self, name: &str, erasure: &mut GuestErasure) -> Result<(), Problem> {
+        let selection = OrganizerScope::All.selection(&self.0.replica.catalog_cache().read());
+        let filter = OrderFilter::matching(name);
+        let mut found = BTreeMap::<OrderId, Vec<(TicketId, String)>>::new();
+        let mut cursor = None;
+        loop {
+            let page = self.list_orders(&selection, &filter, cursor, READ_BATCH_SIZE).await;
+            erasure.has_more |= !page.gaps.is_empty();
+            found.extend(self.find_attendee(&page.orders, name).await?);
+            cursor = page.next;
+            if cursor.is_none() {
+                break;
+            }
+        }
+        for (order, removals) in found {
+            let change = NameChange::new(order.partition(), removals, true);
+            self.0
+                .replica
+                .submit_extended(None, ExtendedCommand::NameTickets(Box::new(change)))
+                .await?
+                .result?;
+            if !erasure.erased.contains(&order) {
+                erasure.erased.push(order);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the tickets with this name in the purchases of the `listed` orders, each with an empty name.
+    async fn find_attendee(
+        &self,
+        listed: &[Order],
+        name: &str,
+    ) -> Result<Vec<(OrderId, Vec<(TicketId, String)>)>, Failure> {
+        let mut ids: Vec<OrderId> = listed.iter().map(|order| order.id).collect();
+        let records = RemoteRecords::fetch(&self.0.replica, &ids).await?;
+        let mut orders = Vec::new();
+        for order in listed {
+            orders.extend(self.purchase_orders(order, &records)?);
+        }
+        ids = orders.iter().map(|order| order.id).collect();
+        let records = RemoteRecords::fetch(&self.0.replica, &ids).await?;
+        let mut found = Vec::new();
+        for order in &orders {
+            let attendees = records.attendees(self, order)?;
+            let equal =
+                attendees.named().filter(|(_index, known)| known.to_lowercase() == name.to_lowercase());
+            let removals: Vec<_> =
+                equal.map(|(index, _name)| (order.id.ticket(index), String::new())).collect();
+            if !removals.is_empty() {
+                found.push((order.id, removals));
+            }
+        }
+        Ok(found)
+    }
+}
