@@ -10,6 +10,7 @@ use axum::response::Response;
 use jiff::civil::Date;
 use marquee_http::api::display_text::format_line_item;
 use marquee_http::extract::Id;
+use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::{exchanges, queue};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::{AreaRequest, BestAvailable, PricedSeat, SeatOrArea, Selection};
@@ -21,6 +22,7 @@ use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatFlags;
 
 use super::exchange_review::open_checkout;
+use super::exchange_targets::included_dates;
 use super::seat_selection::{parse_selection, show_exchange_seats};
 use super::ticket_form::parse_tickets;
 use super::waiting_room::redirect_to_queue;
@@ -40,6 +42,8 @@ pub(crate) struct ExchangeFlow<'v> {
     pub(crate) back: String,
     /// The account that acts for the seller, or `None` for the buyer.
     pub(crate) by: Option<AccountId>,
+    /// The other dates that a buyer's pass already includes. Staff may choose them.
+    pub(crate) included: Vec<PerformanceId>,
 }
 
 /// The visitor's choices so far. The seat page carries them in its URL.
@@ -80,6 +84,7 @@ struct ExchangePage {
     has_seats: bool,
     is_staff: bool,
     is_package: bool,
+    package_note_key: &'static str,
     waives_difference: bool,
     request: String,
 }
@@ -99,7 +104,7 @@ pub(crate) async fn show_exchange(
     uri: Uri,
 ) -> Result<Response, Problem> {
     let (order, _role) = use_cases::authorize_order(&page_context.context(), id, ActingAs::Buyer, &[])?;
-    ExchangeFlow::for_buyer(&page_context, &order).show(&ExchangeChoices::parse(&uri, &[]), None)
+    ExchangeFlow::for_buyer(&page_context, &order)?.show(&ExchangeChoices::parse(&uri, &[]), None)
 }
 
 /// Holds the buyer's new seats and redirects to the checkout.
@@ -111,7 +116,7 @@ pub(crate) async fn start_exchange(
     posted: PostedForm<FormPairs>,
 ) -> Result<Response, Problem> {
     let (order, _role) = use_cases::authorize_order(&page_context.context(), id, ActingAs::Buyer, &[])?;
-    let flow = ExchangeFlow::for_buyer(&page_context, &order);
+    let flow = ExchangeFlow::for_buyer(&page_context, &order)?;
     Box::pin(flow.submit(&uri, &headers, &posted)).await
 }
 
@@ -172,9 +177,10 @@ impl ExchangeChoices {
 }
 
 impl<'v> ExchangeFlow<'v> {
-    fn for_buyer(page_context: &'v PageContext, order: &'v Order) -> Self {
+    fn for_buyer(page_context: &'v PageContext, order: &'v Order) -> Result<Self, Problem> {
         let (frame, back) = (page_context.order_layout(order), format!("/bookings/{}", order.id));
-        Self { page_context, order, frame, back, by: None }
+        let included = included_dates(&page_context.app.selling, order)?;
+        Ok(Self { page_context, order, frame, back, by: None, included })
     }
 
     /// Shows the step that follows from `choices`, with the reason why a submission was rejected.
@@ -293,6 +299,7 @@ impl<'v> ExchangeFlow<'v> {
             has_seats: !selling.seat_map(&shown)?.map.seats.is_empty(),
             is_staff: self.by.is_some(),
             is_package: self.order.is_package(),
+            package_note_key: pass_key("season-exchange-note", !current.has_seats()),
             waives_difference: choices.waives_difference,
             request: random_token(),
         })

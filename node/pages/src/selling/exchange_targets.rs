@@ -1,13 +1,16 @@
 //! The performances and events that the exchange form offers.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use marquee_http::Problem;
 use marquee_http::api::display_text::distinct_hall_name;
 use marquee_http::api::start_text::format_start;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, levels};
+use marquee_ledger::{EventId, Order, PerformanceId, levels};
 use marquee_services::office::office_level;
-use marquee_services::selling::PerformanceDetails;
+use marquee_services::selling::remote_records::RemoteRecords;
+use marquee_services::selling::{PerformanceDetails, SalesService};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Capability, Resource};
 
@@ -17,7 +20,8 @@ use crate::catalog::event::showtimes::listed_day;
 use crate::catalog::sale_state::sold_out_label;
 
 impl ExchangeFlow<'_> {
-    /// Returns whether to offer a performance. The use case and the ledger enforce these conditions.
+    /// Returns whether to offer a performance. The use case and the ledger enforce these conditions, except for
+    /// the dates that a pass includes.
     pub(super) fn is_target(&self, other: &Performance) -> bool {
         let app = &self.page_context.app;
         let now_ms = app.now_ms();
@@ -26,6 +30,7 @@ impl ExchangeFlow<'_> {
             None => (other.schedule.on_sale_from_ms..other.schedule.sold_until_ms()).contains(&now_ms),
         };
         is_open
+            && !self.included.contains(&other.id)
             && !other.schedule.is_planned()
             && other.status == PerformanceStatus::Scheduled
             && other.id.partition() == self.order.id.partition()
@@ -143,4 +148,21 @@ impl ExchangeFlow<'_> {
             is_chosen: target.id == choices.performance.unwrap_or(self.order.performance),
         }
     }
+}
+
+/// Returns the other dates on which every holder of the pass of `order` already has a ticket. It is empty for any other order.
+pub(super) fn included_dates(selling: &SalesService, order: &Order) -> Result<Vec<PerformanceId>, Problem> {
+    let details = selling.performance_details_or_draft(order.performance);
+    if !order.is_package() || details.is_none_or(|details| details.has_seats()) {
+        return Ok(Vec::new());
+    }
+    let mut orders = selling.purchase_orders(order, RemoteRecords::none())?;
+    orders.extend(selling.subscription_orders(&orders)?);
+    orders.retain(|other| other.package_name() == order.package_name());
+    let holders = orders.iter().map(|other| other.tickets.len()).max().unwrap_or(0);
+    let mut tickets = BTreeMap::<PerformanceId, usize>::new();
+    for other in orders.iter().filter(|other| other.performance != order.performance) {
+        *tickets.entry(other.performance).or_default() += other.valid_tickets().count();
+    }
+    Ok(tickets.into_iter().filter(|(_date, count)| *count >= holders).map(|(date, _count)| date).collect())
 }

@@ -14,6 +14,7 @@ mod holds;
 pub(crate) mod order_imports;
 mod order_input;
 pub(crate) mod order_lines;
+mod passes;
 mod phone_orders;
 pub(crate) mod promo_codes;
 mod redirect_reads;

@@ -125,6 +125,7 @@ fn flow<'v>(organizer: &'v OrganizerContext, order: &'v Order) -> ExchangeFlow<'
         frame: organizer.order_page_layout(),
         back: organizer.order_path(order.id),
         by: Some(organizer.grant.account),
+        included: Vec::new(),
     }
 }
 
