@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use marquee_ledger::capacity::AreaCount;
 use marquee_ledger::category_counts::{CategoryCount, CategoryCounts};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{HallId, read};
@@ -82,6 +83,17 @@ impl From<&read::Performance> for SeatAvailability {
             free: if is_scheduled { free } else { 0 },
             capacity: sold.seats.capacity().saturating_add(sum(|area| area.free + area.held + area.booked)),
             is_scheduled,
+        }
+    }
+}
+
+impl SeatAvailability {
+    /// Adds the withheld tickets to the capacity, because a [`read::Performance`] lacks them.
+    #[must_use]
+    pub fn with_withheld(self, areas: &[AreaCount]) -> Self {
+        Self {
+            capacity: areas.iter().fold(self.capacity, |sum, area| sum.saturating_add(area.withheld)),
+            ..self
         }
     }
 }

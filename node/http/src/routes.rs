@@ -454,6 +454,9 @@ routes! {
     PUT    "/v1/performances/{id}/terms"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.terms.update") +DryRun needs Prepare => PERFORMANCE_TERMS_PUT;
     GET    "/v1/terms-updates"                                    Events   Organizer(View)             Usual Small Api  1 Never  NoStore Off    => TERMS_UPDATES;
     POST   "/v1/terms-updates"                                    Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("terms-updates.create") needs Prepare => TERMS_UPDATES_POST;
+    GET    "/v1/performances/{id}/capacity"                       Id       Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PERFORMANCE_CAPACITY;
+    PATCH  "/v1/performances/{id}/capacity"                       Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.capacity.update") needs SetUp => PERFORMANCE_CAPACITY_PATCH;
+    PATCH  "/v1/events/{id}/capacity"                             Events   Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("events.capacity.update") needs SetUp => EVENT_CAPACITY_PATCH;
     GET    "/v1/performances/{id}/kills"                          Id       Organizer(View)             Usual Small Api  1 Never  NoStore Off    => PERFORMANCE_KILLS;
     POST   "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.create") needs Prepare => PERFORMANCE_KILLS_POST;
     DELETE "/v1/performances/{id}/kills"                          Id       Organizer(EditCatalog)      Usual Small Api  1 Never  NoStore Change("performances.kills.delete") needs Prepare => PERFORMANCE_KILLS_DELETE;
@@ -626,6 +629,10 @@ routes! {
     // The organizer's pages.
     GET    "/organizer/halls/{id}"                                Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HALL;
     GET    "/organizer/venues/{id}/halls/new"                     Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HALL_NEW;
+    GET    "/organizer/halls/{id}/capacity"                       Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_HALL_CAPACITY;
+    POST   "/organizer/halls/{id}/capacity"                       Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("halls.capacity.update") needs SetUp => ORGANIZER_HALL_CAPACITY_POST;
+    GET    "/organizer/performances/{id}/capacity"                Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_CAPACITY;
+    POST   "/organizer/performances/{id}/capacity"                Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Change("performances.capacity.update") needs SetUp => ORGANIZER_CAPACITY_POST;
     GET    "/organizer/performances/{id}/kills"                   Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_KILLS;
     GET    "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Read("performances.comps.view") => ORGANIZER_COMPS;
     POST   "/organizer/performances/{id}/comps"                   Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("performances.comps.submit") needs ServeBuyers => ORGANIZER_COMPS_POST;

@@ -1,6 +1,7 @@
 //! Sales statistics queries, answered by the venue's home node.
 
 use marquee_ledger::PerformanceId;
+use marquee_ledger::capacity::AreaCount;
 use marquee_ledger::read::{AreaCounts, Performance, SeatCounts};
 use marquee_ledger::stock::Stock;
 use serde::{Deserialize, Serialize};
@@ -88,15 +89,18 @@ pub struct Inventory {
     pub has_orders: bool,
     seats: [u32; 4],
     areas: Vec<[u32; 3]>,
+    #[serde(default)]
+    area_counts: Vec<AreaCount>,
 }
 
 impl Inventory {
-    fn new(performance: &Performance) -> Self {
+    fn new(performance: &Performance, area_counts: Vec<AreaCount>) -> Self {
         let SeatCounts { free, held, booked, killed } = performance.seats;
         Self {
             has_orders: performance.has_orders,
             seats: [free, held, booked, killed],
             areas: performance.areas.iter().map(|area| [area.free, area.held, area.booked]).collect(),
+            area_counts,
         }
     }
 
@@ -112,6 +116,12 @@ impl Inventory {
     pub fn areas(&self) -> Vec<AreaCounts> {
         self.areas.iter().map(|&[free, held, booked]| AreaCounts { free, held, booked }).collect()
     }
+
+    /// Returns each area's capacity and withheld tickets too. The list is empty in the answer of an older version.
+    #[must_use]
+    pub fn area_counts(&self) -> &[AreaCount] {
+        &self.area_counts
+    }
 }
 
 impl ReadQuery for InventoryQuery {
@@ -123,6 +133,10 @@ impl ReadQuery for InventoryQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         let ledger = state.ledger()?;
-        self.0.iter().map(|id| Ok(ledger.performance(*id)?.as_ref().map(Inventory::new))).collect()
+        let read = |id: &PerformanceId| {
+            let Some(performance) = ledger.performance(*id)? else { return Ok(None) };
+            Ok(Some(Inventory::new(&performance, ledger.area_counts(*id)?)))
+        };
+        self.0.iter().map(read).collect()
     }
 }

@@ -8,6 +8,7 @@ use marquee_state::partition::Partition;
 
 use super::{Failure, Replica};
 use crate::availability::{PublicAvailability, SeatReport};
+use crate::public_cache::SeatAvailability;
 
 impl Replica {
     /// Returns the tickets that the public can buy. The counts are current if this node has a replica of the venue,
@@ -49,7 +50,8 @@ impl Replica {
     ) -> Result<Option<(u64, SeatReport)>, Failure> {
         let Some(sold) = ledger.performance(id)? else { return Ok(None) };
         let by_category = self.0.seat_counter.counts(ledger, id)?;
-        Ok(Some((sold.seq, SeatReport::new((&sold).into(), by_category))))
+        let totals = SeatAvailability::from(&sold).with_withheld(&ledger.area_counts(id)?);
+        Ok(Some((sold.seq, SeatReport::new(totals, by_category))))
     }
 
     /// Returns the number of free seats in the categories for which `terms` have no price at all.

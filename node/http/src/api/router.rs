@@ -100,6 +100,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(crate::selling::accounting_balances::router(app))
         .merge(crate::selling::statements::router(app))
         .merge(kills::router(app))
+        .merge(crate::selling::capacity::router(app))
         .merge(crate::selling::packages::router(app))
         .merge(crate::selling::order_imports::router(app))
         .merge(crate::selling::gift_cards::router(app))

@@ -13,8 +13,10 @@ use marquee_formats::import::{
 };
 use marquee_formats::jsonld::parse_terms;
 use marquee_ledger::PerformanceId;
+use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::organizations::Grant;
+use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -168,6 +170,7 @@ struct ImportRemark {
 async fn import_file(
     State(app): State<App>,
     Access(grant): Access,
+    context: RequestContext,
     // The keys of the imported objects already prevent duplicates.
     _key: IdempotencyKey,
     Query(query): Query<ImportQuery>,
@@ -207,7 +210,17 @@ async fn import_file(
         marquee_cluster::audit_notes::note_change(None, format!("complete={}", applied.is_ok()));
         applied?;
     }
-    Ok(axum::Json(ImportResult::new(outcome, &plan, &checked, &options, preview)))
+    let mut result = ImportResult::new(outcome, &plan, &checked, &options, preview);
+    if options.dry_run {
+        let warnings =
+            writer.package_warnings(Texts::for_language(context.language), plan.performance_updates()).await;
+        result.notes.extend(warnings.into_iter().map(|detail| ImportRemark {
+            line: None,
+            pointer: String::new(),
+            detail,
+        }));
+    }
+    Ok(axum::Json(result))
 }
 
 /// Images are left out, because downloading them would not fit in the request timeout.

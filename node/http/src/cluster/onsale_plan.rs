@@ -95,6 +95,7 @@ pub(super) async fn plan_on_sales(
     let now_ms = app.now_ms();
     let mut sales =
         list_on_sales(&app.replica.catalog_cache().read(), now_ms, now_ms + LOOKAHEAD_MS, &|_venue| true);
+    sales.iter_mut().for_each(|sale| sale.use_reported_capacity(&app.replica));
     sales.sort_by_key(|sale| sale.opens_at_ms);
     let forecast = Box::pin(collect_forecast(&app.replica, &sales)).await;
     let mut on_sales = Vec::new();

@@ -4,6 +4,7 @@ pub mod accounting;
 pub(crate) mod accounting_balances;
 pub mod analytics;
 pub mod bookings;
+pub(crate) mod capacity;
 pub mod card_text;
 pub mod checkout_input;
 pub mod comparison_job;

@@ -38,13 +38,28 @@ async function saveNow(page, force) {
   const { doc } = page.editor;
   page.toolbar.state("saving");
   try {
+    const isResized = hasResizedArea(page.editor.savedDoc, doc);
     await store(page.saving, doc, page.name.value.trim(), force);
+    if (isResized) {
+      const apply = () => location.assign(`/organizer/halls/${page.saving.hall}/capacity`);
+      page.notice("warn", t("editor-capacity-kept"), [[t("editor-capacity-apply"), apply, "capacity-apply"], [t("editor-dismiss"), () => {}, "capacity-keep"]]);
+    }
     page.saved(doc);
     page.say(t("editor-said-saved"));
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     refused(page, error, doc);
   }
+}
+
+/**
+ * Returns whether a general admission area has another capacity than before.
+ * @param {{things: {kind: string, key?: string, capacity?: number}[]}} before
+ * @param {{things: {kind: string, key?: string, capacity?: number}[]}} after
+ */
+function hasResizedArea(before, after) {
+  const areas = before.things.filter((thing) => thing.kind === "area");
+  return after.things.some((thing) => thing.kind === "area" && areas.some((old) => old.key === thing.key && old.capacity !== thing.capacity));
 }
 
 /** Throws a {@link Refused}. */

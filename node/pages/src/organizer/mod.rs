@@ -27,6 +27,7 @@
 
 mod access;
 mod books;
+mod capacity;
 mod events;
 mod forms;
 mod gift_cards;
@@ -302,5 +303,9 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::SUPPORT_ORDER_SETTLEMENT_POST, settlement::submit_settlement)
         .route(&routes::ORGANIZER_HALL_NEW, halls::show_new_hall)
         .route(&routes::ORGANIZER_HALL, halls::show_hall_editor)
+        .route(&routes::ORGANIZER_HALL_CAPACITY, capacity::hall::show_form)
+        .route(&routes::ORGANIZER_HALL_CAPACITY_POST, capacity::hall::submit_form)
+        .route(&routes::ORGANIZER_CAPACITY, capacity::performance::show_form)
+        .route(&routes::ORGANIZER_CAPACITY_POST, capacity::performance::submit_form)
         .route(&routes::ORGANIZER_KILLS, halls::show_seat_kills)
 }

@@ -100,12 +100,13 @@ impl TicketForm {
             };
             if !types.is_empty() {
                 let is_roomiest = free == largest_standing_party(&hall.map, &counts, Some(area.category));
+                let has_sales = counts.get(index).is_some_and(|counts| counts.held + counts.booked > 0);
                 areas.push(AreaTickets {
                     name: area.name.clone(),
                     note,
                     max,
                     types,
-                    waiting_party: (is_roomiest && free < area.capacity).then(|| free + 1),
+                    waiting_party: (is_roomiest && (has_sales || free == 0)).then(|| free + 1),
                     category: hall.map.categories[usize::from(area.category)].key.clone(),
                 });
             }

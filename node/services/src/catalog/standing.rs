@@ -1,12 +1,13 @@
-//! Events in a hall that is one standing area. Its capacity is a number, and each value is a seat map version.
+//! Events in a hall that is one standing area. Each of its default capacities is a seat map version.
 
 use std::sync::Arc;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey, VenueId};
+use marquee_ledger::capacity::{AreaChange, CAPACITY_MAX, CapacityChange};
+use marquee_ledger::{EventId, ExtendedCommand, HallId, PerformanceId, RequestKey, VenueId, levels};
 use marquee_state::catalog::cache::{CatalogIndex, CatalogUsage};
-use marquee_state::catalog::command::{Action, Outcome, PerformanceOffer};
+use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{EventDetails, Hall, PriceCategory, VenueDetails};
 use marquee_state::catalog::publication::PublicationAction;
 use marquee_state::catalog::seat_map::{SeatColumns, SeatMap, Section, StandingArea};
@@ -17,9 +18,6 @@ use super::terms::RecordExtension;
 use super::{CatalogWriter, WriteError, derive_idempotency_key};
 use crate::selling::PerformanceDetails;
 use crate::{Problem, kinds};
-
-/// The ledger's limit for one area.
-const CAPACITY_MAX: u32 = 1_000_000;
 
 /// The place of a standing event. A new hall has the given price category, and takes its name.
 #[derive(Debug, Clone)]
@@ -102,8 +100,24 @@ pub async fn publish_standing_event(
     result.map(|()| event)
 }
 
+/// Sets the capacity of a standing hall's new performances. Existing ones keep theirs.
+///
+/// # Errors
+/// If the capacity is out of range, the hall has seats, or the caller may not change it.
+#[compile_once]
+pub async fn set_default_capacity(writer: &CatalogWriter, hall: &Hall, capacity: u32) -> Result<(), Problem> {
+    check_capacity(capacity).map_err(|detail| Problem::invalid("/capacity", &detail))?;
+    let latest = hall.latest_map_version();
+    if standing_capacity(&writer.replica, hall, latest) != Some(capacity) {
+        add_version(writer, hall, map_with_capacity(&writer.replica, hall, latest, capacity)?).await?;
+    }
+    Ok(())
+}
+
 /// Returns the seat map version that gives a performance this capacity, based on `version`. Other performances keep
 /// theirs. The writer's replica must have the performance's venue.
+///
+/// From feature level 22 on, use [`change_capacity`](crate::selling::capacity::change_capacity), which adds no version.
 ///
 /// # Errors
 /// If more tickets are sold or held, the hall has seats, or the caller may not change it.
@@ -163,10 +177,7 @@ fn check_event(writer: &CatalogWriter, standing: &StandingEvent) -> Result<(), W
                 let is_same = other.schedule.starts_at_ms == schedule.starts_at_ms
                     && catalog
                         .event_or_draft(other.event)
-                        .is_some_and(|event| event.facts == standing.details)
-                    && hall
-                        .map_summary(other.seat_map_version)
-                        .is_some_and(|map| map.standing == standing.capacity);
+                        .is_some_and(|event| event.facts == standing.details);
                 if !is_same && !schedule.shares_hall() {
                     return Err(WriteError::HallTaken {
                         by: other.id,
@@ -189,6 +200,7 @@ async fn schedule_and_publish(
 ) -> Result<(), Problem> {
     let StandingEvent { place, capacity, mut offer, extension, .. } = *standing;
     let step = |nth: u64| key.map(|key| derive_idempotency_key(key, nth));
+    let mut override_in_version = None;
     let hall = match place {
         StandingPlace::NewVenue(details, category) => {
             let created = writer.create(step(0), create_venue(&details)).await?;
@@ -202,15 +214,31 @@ async fn schedule_and_publish(
             hall
         }
         StandingPlace::Hall(hall) => {
-            offer.seat_map_version =
-                Some(version_with_capacity(writer, &hall, hall.latest_map_version(), capacity).await?);
+            let mut version = hall.latest_map_version();
+            if writer.replica.feature_level() < levels::OWN_CAPACITY {
+                version = version_with_capacity(writer, &hall, version, capacity).await?;
+            } else if standing_capacity(&writer.replica, &hall, version) != Some(capacity) {
+                override_in_version = Some(version);
+            }
+            offer.seat_map_version = Some(version);
             hall.id
         }
     };
     let action = Action::CreatePerformance { key: None, event, event_owner: None, hall, offer };
-    writer.write_with_terms(step(2), action, extension).await?;
+    let outcome = writer.write_with_terms(step(2), action, extension).await?;
     // The draft is complete, and can also be published from its page.
     undo.clear();
+    if let Some(version) = override_in_version
+        && let Outcome::Created(created) = &outcome
+        && let [CreatedEntity::Performance(id)] = created.as_slice()
+    {
+        let change = CapacityChange::new(*id, version, vec![AreaChange::new(0, Some(capacity), None)]);
+        writer
+            .replica
+            .submit_extended(step(4), ExtendedCommand::SetCapacity(Box::new(change)))
+            .await?
+            .result?;
+    }
     writer.write(step(3), Action::Programme(PublicationAction::Publish([event].into()))).await?;
     Ok(())
 }
@@ -259,12 +287,7 @@ async fn version_with_capacity(
     capacity: u32,
 ) -> Result<u32, Problem> {
     let replica = &writer.replica;
-    let mut map = standing_map(replica, hall, base).ok_or_else(|| {
-        Problem::new(kinds::INVALID).detail("this hall's capacity is set in the seat map editor")
-    })?;
-    map.areas[0].capacity = capacity;
-    // The editor would show the stored drawing's old capacity. Without one, it traces the map.
-    map.drawing = None;
+    let map = map_with_capacity(replica, hall, base, capacity)?;
     let summary = map.summary();
     let existing = (1..=hall.latest_map_version()).rfind(|version| {
         hall.map_summary(*version) == Some(&summary)
@@ -273,12 +296,26 @@ async fn version_with_capacity(
     if let Some(version) = existing {
         return Ok(version);
     }
+    add_version(writer, hall, map).await
+}
+
+fn map_with_capacity(replica: &Replica, hall: &Hall, base: u32, capacity: u32) -> Result<SeatMap, Problem> {
+    let mut map = standing_map(replica, hall, base).ok_or_else(|| {
+        Problem::new(kinds::INVALID).detail("this hall's capacity is set in the seat map editor")
+    })?;
+    map.areas[0].capacity = capacity;
+    // The editor would show the stored drawing's old capacity. Without one, it traces the map.
+    map.drawing = None;
+    Ok(map)
+}
+
+async fn add_version(writer: &CatalogWriter, hall: &Hall, map: SeatMap) -> Result<u32, Problem> {
     let action =
         Action::PutSeatMap { hall: hall.id, version: Some(hall.stamp.version), seat_map: Box::new(map) };
     let outcome = writer.write(None, action).await?;
     let Outcome::Updated { version } = outcome else { return Err(Problem::unexpected(&outcome)) };
     let has_arrived =
         |catalog: &CatalogIndex| catalog.hall(hall.id).is_none_or(|known| known.stamp.version >= version);
-    replica.context().await_catalog(&has_arrived).await;
+    writer.replica.context().await_catalog(&has_arrived).await;
     Ok(hall.latest_map_version() + 1)
 }

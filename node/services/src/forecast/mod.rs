@@ -58,6 +58,13 @@ pub struct OnSale {
 type OnSaleKey = (u64, EventId, VenueId);
 
 impl OnSale {
+    /// Replaces the seat maps' capacity with the performances' own, once their leader has reported them all.
+    pub fn use_reported_capacity(&mut self, replica: &Replica) {
+        let reported =
+            |id: &PerformanceId| Some(u64::from(replica.context().spread.availability(*id)?.capacity));
+        self.seats = self.performances.iter().map(reported).sum::<Option<u64>>().unwrap_or(self.seats);
+    }
+
     const fn key(&self) -> OnSaleKey {
         (self.opens_at_ms, self.event, self.venue)
     }

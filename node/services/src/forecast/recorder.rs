@@ -61,7 +61,8 @@ impl OnSaleRecorder {
         };
         let from_ms = now_ms.saturating_sub(RUSH_MS + OUTCOME_WINDOW_MS);
         let until_ms = now_ms.saturating_add(LOOKAHEAD_MS);
-        let sales = list_all_on_sales(&replica.catalog_cache().read(), from_ms, until_ms, &is_ours);
+        let mut sales = list_all_on_sales(&replica.catalog_cache().read(), from_ms, until_ms, &is_ours);
+        sales.iter_mut().for_each(|sale| sale.use_reported_capacity(replica));
         if self.is_refresh_due(&sales, now_ms, replica.context().load.is_shedding(WorkClass::Background)) {
             self.signals.clear();
             // The batch with the largest on-sales comes last, so that its model is kept.

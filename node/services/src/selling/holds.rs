@@ -134,7 +134,10 @@ impl SalesService {
         let map = catalog.performance(id).and_then(|performance| {
             catalog.hall(performance.hall)?.maps.get((performance.seat_map_version as usize).checked_sub(1)?)
         });
-        map.map_or(0, |map| map.seats.saturating_add(map.standing))
+        let Some(map) = map else { return 0 };
+        // An area can have its own capacity at this performance, which the catalog does not know.
+        let reported = (map.standing > 0).then(|| self.0.replica.context().spread.availability(id)).flatten();
+        reported.map_or(map.seats.saturating_add(map.standing), |reported| reported.capacity)
     }
 
     /// Returns the number of requested seats if all of them can be free of charge. For best-available seats

@@ -17,6 +17,7 @@ mod bank_transfers;
 pub(crate) mod baskets;
 pub mod branding;
 mod campaigns;
+pub mod capacity;
 mod checkout;
 mod code_guesses;
 pub mod codes;
@@ -91,6 +92,7 @@ use marquee_cluster::public_cache::SeatAvailability;
 use marquee_cluster::replica::{Failure, Replica, Snapshot};
 use marquee_cluster::trace::BOOKING_TARGET;
 use marquee_config::{GatewayKind, NO_GATEWAY};
+use marquee_ledger::capacity::AreaCount;
 use marquee_ledger::read::{self, Availability};
 use marquee_ledger::rows_read;
 use marquee_ledger::{
@@ -402,6 +404,14 @@ impl SalesService {
         Ok(self.0.replica.snapshot()?.ledger()?.performance(id)?)
     }
 
+    /// Returns the capacity and the tickets of each of a performance's areas from the ledger.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn area_counts(&self, id: PerformanceId) -> Result<Vec<AreaCount>, Failure> {
+        Ok(self.0.replica.snapshot()?.ledger()?.area_counts(id)?)
+    }
+
     /// Returns the counts of all seats of performances, in the given order. They come from this node's replica of the
     /// group, or else from the leader's last report. Buyers see the [public ones](Self::public_availability).
     ///
@@ -421,7 +431,11 @@ impl SalesService {
                 }
             };
             all.push(match snapshot {
-                Some(snapshot) => snapshot.ledger()?.performance(*id)?.map(|sold| availability_of(&sold)),
+                Some(snapshot) => {
+                    let ledger = snapshot.ledger()?;
+                    let areas = ledger.area_counts(*id)?;
+                    ledger.performance(*id)?.map(|sold| availability_of(&sold).with_withheld(&areas))
+                }
                 None => context.spread.availability(*id),
             });
         }

@@ -80,6 +80,8 @@ editor-said-copies = { $count ->
     [one] { $count } Kopie hinzugefügt
    *[other] { $count } Kopien hinzugefügt
 }
+editor-capacity-kept = Die neue Kapazität gilt für neue Termine. Bestehende Termine behalten ihre.
+editor-capacity-apply = Auf kommende Termine anwenden
 editor-said-saved = Der Saal ist gespeichert
 
 editor-did-block = Block hinzufügen

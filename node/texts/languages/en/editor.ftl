@@ -77,6 +77,8 @@ editor-said-copies = { $count ->
     [one] { $count } copy added
    *[other] { $count } copies added
 }
+editor-capacity-kept = The new capacity applies to new performances. Existing performances keep theirs.
+editor-capacity-apply = Apply to upcoming performances
 editor-said-saved = Hall saved
 
 editor-did-block = add a block

@@ -80,6 +80,8 @@ editor-said-copies = { $count ->
     [one] { $count } copia añadida
    *[other] { $count } copias añadidas
 }
+editor-capacity-kept = El nuevo aforo se aplica a las funciones nuevas. Las existentes conservan el suyo.
+editor-capacity-apply = Aplicar a las próximas funciones
 editor-said-saved = La sala está guardada
 
 editor-did-block = añadir un bloque

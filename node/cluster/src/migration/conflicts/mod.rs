@@ -317,7 +317,7 @@ fn order_with_layout(ledger: &Reader<'_>, id: OrderId) -> Result<(Order, u32), F
     Ok((order, performance.terms.layout_version))
 }
 
-/// Returns a venue's changes after `after_ms`: edits to halls and performances, kills, and box office
+/// Returns a venue's changes after `after_ms`: edits to halls and performances, kills, capacities, and box office
 /// activity.
 ///
 /// # Errors
@@ -363,6 +363,14 @@ fn list_changes(
             format!("({} out of sale: {})", counted(killed.seats.len(), "seat", "seats"), killed.reason);
         // No record has hash 0, so this always counts as a difference from the new owner.
         changed.push(ChangedRecord { name, hash: 0, label, updated_ms: killed.at_ms });
+    }
+    let ledger = snapshot.ledger()?;
+    for id in ledger.performances(None, usize::MAX)?.into_iter().filter(|id| id.partition() == venue) {
+        for area in ledger.area_counts(id)?.into_iter().filter(|area| area.set_at_ms > after_ms) {
+            let name = RecordId { kind: RecordKind::Performance, id: id.0, version: 0 };
+            let label = format!("(capacity {}, {} withheld)", area.capacity, area.withheld);
+            changed.push(ChangedRecord { name, hash: 0, label, updated_ms: area.set_at_ms });
+        }
     }
     let own =
         snapshot.catalog().manifest(venue)?.into_iter().find(|(name, _hash)| name.kind == RecordKind::Venue);

@@ -9,6 +9,20 @@ use marquee_state::catalog::command::{Action, EVENT_BATCH_MAX};
 use super::{CatalogComparison, ImportError, Plan, PlannedAction};
 
 impl Plan<'_> {
+    /// Returns the updates of existing performances, including those that await the user's confirmation.
+    #[must_use]
+    pub fn performance_updates(&self) -> Vec<Action> {
+        let updated = self
+            .performances
+            .iter()
+            .filter(|planned| self.action_for(planned.standing) == PlannedAction::Update);
+        let updates = updated.filter_map(|planned| {
+            let offer = planned.offer.as_ref().ok()?.clone();
+            Some(Action::UpdatePerformance { performance: planned.standing.id()?, version: None, offer })
+        });
+        updates.collect()
+    }
+
     /// Checks that all valid writes together fit the owner's quotas, and returns the writer for them.
     pub(in crate::import) fn check_quotas(
         &self,

@@ -4,6 +4,7 @@ use marquee_formats::forms::series::{INTERVAL_MINUTES, WEEKDAYS};
 use marquee_formats::forms::terms::{REFUND_HOURS_MAX, TIMEOUT_MINUTES_MAX};
 use marquee_ledger::basket::MAX_HOLDS;
 use marquee_ledger::campaigns::{CAMPAIGN_CHARS_MAX, CAMPAIGN_PARAMETERS};
+use marquee_ledger::capacity::CAPACITY_MAX;
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::ids::{
     EventId, HallId, HoldId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId, VenueId,
@@ -11,6 +12,7 @@ use marquee_ledger::ids::{
 use marquee_ledger::{packages, waiting_room};
 use marquee_services::catalog::REASON_CHARS_MAX;
 use marquee_services::office::admission_window::WINDOW_MINUTES_MAX;
+use marquee_services::selling::capacity;
 use marquee_state::accounts::passwords::{CHARS_MAX as PASSWORD_CHARS_MAX, CHARS_MIN as PASSWORD_CHARS_MIN};
 use marquee_state::accounts::personal_data::{NAME_CHARS_MAX, ZIP_CHARS_MAX};
 use marquee_state::catalog::command::EVENT_BATCH_MAX;
@@ -219,6 +221,18 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         (
             "KillForm",
             json!({"seats": {"items": seat()}, "reason": combine_constraints(length_range(1..=REASON_CHARS_MAX), json!({"pattern": r"\S"}))}),
+        ),
+        (
+            "CapacityForm",
+            json!({"capacity": number_range(1..=CAPACITY_MAX), "withheld": number_range(0..=CAPACITY_MAX)}),
+        ),
+        (
+            "EventCapacityForm",
+            json!({
+                "capacity": number_range(1..=CAPACITY_MAX), "withheld": number_range(0..=CAPACITY_MAX),
+                "hall_id": prefixed_id(HallId::PREFIX),
+                "performance_ids": array_of(0..=capacity::PERFORMANCES_MAX, prefixed_id(PerformanceId::PREFIX)),
+            }),
         ),
         ("ReviveForm", json!({"seats": {"items": seat()}})),
         (

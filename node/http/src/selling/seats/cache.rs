@@ -108,7 +108,8 @@ impl SeatMapCache {
             }
             let template = cached_template(&templates, &now.map);
             let prices = PriceTable::from_terms(&now.performance.terms, now_ms, &[]);
-            let json = template.render(id, &prices, &now.availability);
+            let capacities: Vec<u32> = reading.area_counts(id)?.iter().map(|area| area.capacity).collect();
+            let json = template.render(id, &prices, &now.availability, &capacities);
             let seq = now.availability.seq;
             let tag = ETag::from_parts(&[
                 &id.0.to_be_bytes(),

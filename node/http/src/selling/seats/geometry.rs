@@ -58,7 +58,8 @@ pub(super) fn visible_performance(
 /// Get a performance's seat geometry
 ///
 /// Returns the seats, areas and prices as `GET /v1/performances/{id}/seats` does, with `geometry_version` and
-/// without `performance_id`, `seq`, the seats' `status` and the areas' `free`. If `version` is the current
+/// without `performance_id`, `seq`, the seats' `status` and the areas' `free`. An area's `capacity` is the
+/// seat map's, which a performance can override. If `version` is the current
 /// version, the response may be cached forever. Otherwise the current geometry is returned and must be
 /// revalidated. The version changes with the seat map and with the prices, also when an early-bird tier ends.
 #[utoipa::path(

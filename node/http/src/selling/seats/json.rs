@@ -22,8 +22,10 @@ pub(crate) struct SeatMapTemplate {
     seats: Vec<u8>,
     /// Byte offsets in `seats` at which each seat's `status` field is inserted.
     gaps: Vec<usize>,
-    /// For each area, the JSON before and after its `free` field.
+    /// For each area, the JSON before and after its `capacity` and `free` fields.
     areas: Vec<(Vec<u8>, Vec<u8>)>,
+    /// The capacity of each area in the seat map.
+    capacities: Vec<u32>,
     /// Keys of the price categories.
     categories: Vec<String>,
 }
@@ -83,7 +85,8 @@ impl SeatMapTemplate {
         let (seats, gaps) = encode_seats(hall);
         let areas = (0..).zip(&map.areas).map(|(index, _area)| encode_area(hall, index)).collect();
         let categories = map.categories.iter().map(|category| category.key.clone()).collect();
-        Self { head, seats, gaps, areas, categories }
+        let capacities = map.areas.iter().map(|area| area.capacity).collect();
+        Self { head, seats, gaps, areas, capacities, categories }
     }
 
     /// Returns the approximate memory use in bytes.
@@ -91,12 +94,13 @@ impl SeatMapTemplate {
         self.head.len() + self.seats.len() + self.gaps.len() * size_of::<usize>()
     }
 
-    /// Builds the complete document with the current availability.
+    /// Builds the complete document with the current availability, and the performance's capacity of each area.
     pub(crate) fn render(
         &self,
         performance: PerformanceId,
         prices: &PriceTable,
         now: &Availability,
+        capacities: &[u32],
     ) -> Bytes {
         let mut out = Vec::with_capacity(self.head.len() + self.seats.len() + self.gaps.len() * 18 + 4_096);
         out.extend_from_slice(b"{\"performance_id\":");
@@ -115,8 +119,10 @@ impl SeatMapTemplate {
         }
         out.extend_from_slice(&self.seats[written..]);
         out.extend_from_slice(b"],\"areas\":");
-        write_array(&mut out, self.areas.iter().zip(&now.areas), |out, ((before, after), free)| {
+        let areas = self.areas.iter().zip(capacities.iter().zip(&now.areas));
+        write_array(&mut out, areas, |out, ((before, after), (capacity, free))| {
             out.extend_from_slice(before);
+            write_field(out, "capacity", capacity);
             write_field(out, "free", free);
             out.extend_from_slice(after);
         });
@@ -135,8 +141,9 @@ impl SeatMapTemplate {
         out.extend_from_slice(b",\"seats\":[");
         out.extend_from_slice(&self.seats);
         out.extend_from_slice(b"],\"areas\":");
-        write_array(&mut out, self.areas.iter(), |out, (before, after)| {
+        write_array(&mut out, self.areas.iter().zip(&self.capacities), |out, ((before, after), capacity)| {
             out.extend_from_slice(before);
+            write_field(out, "capacity", capacity);
             out.extend_from_slice(after);
         });
         self.write_prices(&mut out, prices);
@@ -212,7 +219,6 @@ fn encode_area(hall: &HallMap, index: u16) -> (Vec<u8>, Vec<u8>) {
         write_field(&mut before, "name", &area.name);
         write_field(&mut before, "section", section);
         write_field(&mut before, "price_category", hall.category(area.category));
-        write_field(&mut before, "capacity", &area.capacity);
         write_field(&mut after, "outline", &area.outline);
         after.push(b'}');
     }
@@ -365,6 +371,7 @@ mod tests {
             PerformanceId(7),
             &PriceTable::from_terms(&sample_terms(), 0, &[]),
             &sample_availability(),
+            &[120],
         );
         let document: Value = serde_json::from_slice(&bytes).unwrap();
         assert_eq!(document["performance_id"], PerformanceId(7).to_string());
@@ -394,7 +401,7 @@ mod tests {
             document["areas"],
             json!([{
                 "id": hall.id_prefix().area_id(0).to_string(), "name": "Floor", "section": "Stalls",
-                "price_category": "floor", "capacity": 100, "free": 42,
+                "price_category": "floor", "capacity": 120, "free": 42,
                 "outline": [[100, 500], [900, 500], [900, 700]],
             }])
         );

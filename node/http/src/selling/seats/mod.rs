@@ -164,7 +164,9 @@ struct AreaBody {
     section: String,
     /// The category's key.
     price_category: String,
+    /// The capacity at this performance.
     capacity: u32,
+    /// The tickets that are for sale, without withheld ones.
     free: u32,
     outline: Vec<[u32; 2]>,
 }

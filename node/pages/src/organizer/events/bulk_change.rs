@@ -136,6 +136,25 @@ impl Change {
         Ok(Plan { reviewed, lines, revenue })
     }
 
+    /// Returns the change as an action if it can affect a package. The other kinds remove no price.
+    pub(in crate::organizer) fn action_for_packages(
+        &self,
+        organizer: &OrganizerContext,
+        details: &PerformanceDetails,
+    ) -> Option<Action> {
+        let performance = details.performance.id;
+        match self {
+            Self::List(change) => {
+                let (offer, _resolved) = change.resolve(organizer, details).ok()?;
+                Some(Action::UpdatePerformance { performance, version: None, offer })
+            }
+            Self::Cancel { reason } => {
+                Some(Action::CancelPerformance { performance, version: None, reason: reason.clone() })
+            }
+            Self::Terms(_) | Self::Rules(_) | Self::Kills(_) => None,
+        }
+    }
+
     /// Changes a performance if it is still as it was reviewed. Repeating the call with the same key succeeds
     /// without a further change.
     pub(in crate::organizer) async fn apply(

@@ -20,6 +20,7 @@ use super::bulk_change::{Change, NotChanged, Reviewed, describe_refunds};
 use super::bulk_kinds::{self, ChangeKind};
 use super::performance_table::parse_day_start;
 use crate::organizer::access::OrganizerContext;
+use crate::organizer::capacity;
 use crate::organizer::forms::form::{FieldOption, FormValues, FormView};
 use crate::organizer::forms::form_state::FormState;
 use crate::organizer::localizer::Localizer;
@@ -43,6 +44,7 @@ struct BulkEditPage {
     problem: Option<ProblemView>,
     summary: String,
     warning: Option<String>,
+    package_warnings: Vec<String>,
     /// The totals that a cancellation refunds.
     refunds: Option<String>,
     rows: Vec<OutcomeRow>,
@@ -109,6 +111,9 @@ pub(in crate::organizer) async fn show_form(
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
     let mut fields = FormValues::from_query(&uri);
+    if capacity::bulk::is_requested(&fields) {
+        return capacity::bulk::show_form(&organizer, &event, fields);
+    }
     let mut page = BulkEditPage::new(&organizer, &event, &fields);
     if fields.contains("upcoming") {
         let upcoming = upcoming_ids(&organizer, id, &fields.get("from"), fields.get("venue").parse().ok());
@@ -137,6 +142,9 @@ pub(in crate::organizer) async fn submit_form(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
+    if capacity::bulk::is_requested(&posted.form) {
+        return capacity::bulk::submit_form(&organizer, &event, &posted).await;
+    }
     let mut form_state = FormState::from_submission(&posted);
     let mut page = BulkEditPage::new(&organizer, &event, &form_state.fields);
     let Some(selection) = Selection::load(&organizer, id, &form_state.fields) else {
@@ -252,6 +260,7 @@ impl BulkEditPage {
             problem: None,
             summary: event.facts.title.clone(),
             warning: None,
+            package_warnings: Vec::new(),
             refunds: None,
             rows: Vec::new(),
             form: None,
@@ -320,10 +329,12 @@ impl BulkEditPage {
         let plans = join_all(requests).await;
         let mut form = self.repeat_fields(localizer, fields);
         let (mut count, mut revenue, mut currency) = (0_u64, RevenueTotals::default(), None);
+        let mut actions = Vec::new();
         for (details, plan) in selection.editable.iter().zip(plans) {
             self.rows.push(match plan {
                 Ok(plan) => {
                     count += 1;
+                    actions.extend(change.action_for_packages(organizer, details));
                     revenue.merge(&plan.revenue);
                     currency = Some(details.performance.sale.currency);
                     form = form.with_hidden_field("reviewed", plan.reviewed.to_token());
@@ -338,6 +349,7 @@ impl BulkEditPage {
             self.refunds = Some(describe_refunds(localizer, &revenue, currency));
             self.warning = Some(localizer.t("org-call-off-words"));
         }
+        self.package_warnings = organizer.writer.package_warnings(localizer.texts(), actions).await;
         self.is_preview = true;
         // Without a label, the template omits the confirm button.
         let label = if count == 0 { String::new() } else { self.heading.clone() };

@@ -54,6 +54,8 @@ struct EventPage {
     /// A single performance needs no filter or bulk actions.
     has_several: bool,
     has_seats: bool,
+    /// Whether a listed performance has a general admission area.
+    has_areas: bool,
     filter: FilterView,
     rows: Vec<PerformanceRow>,
     /// Whether this is the full list, whose rows are streamed after the page is rendered.
@@ -95,6 +97,12 @@ pub(in crate::organizer) struct PerformanceListQuery {
     /// Whether to list all performances on one page.
     whole: bool,
     made: Option<u64>,
+}
+
+fn has_areas(organizer: &OrganizerContext, performance: &Performance) -> bool {
+    let catalog = organizer.app.replica.catalog_cache().read();
+    let map = catalog.hall(performance.hall).and_then(|hall| hall.map_summary(performance.seat_map_version));
+    map.is_some_and(|map| map.standing > 0)
 }
 
 /// Finds upcoming performances that overlap another one in the same hall without being marked as sharing it.
@@ -227,6 +235,7 @@ pub(in crate::organizer) async fn show_event(
         has_performances: dates_count > 0,
         has_several,
         has_seats: organizer.event_has_seats(id),
+        has_areas: performances.iter().any(|performance| has_areas(&organizer, performance)),
         filter: FilterView {
             shown: StatusFilter::ALL
                 .map(|each| (each.query_value(), each.label(&localizer), each == shown))

@@ -167,9 +167,18 @@ pub(in crate::organizer) async fn duplicate_event(
 pub(in crate::organizer) async fn delete_event(
     organizer: OrganizerContext,
     Id(id): Id<EventId>,
-    posted: PostedForm<EmptyForm>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let event = organizer.load_event(id)?;
+    let deletions: Vec<Action> = {
+        let catalog = organizer.app.replica.catalog_cache().read();
+        let upcoming = catalog.upcoming_for_event(id, organizer.localizer.now_ms());
+        upcoming.map(|known| Action::DeletePerformance { performance: known.id, version: None }).collect()
+    };
+    let back = format!("/organizer/events/{id}");
+    if let Some(page) = organizer.confirm_package_impact(&posted.form, deletions, &back).await? {
+        return Ok(page);
+    }
     let result = organizer.writer.delete_event(posted.idempotency_key(), id, None, true).await;
     let mut form_state = FormState::from_fields(event_to_fields(&organizer, &event));
     match form_state.record_result(result, field_for_pointer)? {

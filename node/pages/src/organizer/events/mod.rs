@@ -9,7 +9,7 @@ pub(super) mod event_form;
 pub(super) mod event_list;
 pub(super) mod images;
 pub(super) mod import;
-mod performance_table;
+pub(super) mod performance_table;
 pub(super) mod publishing;
 pub(super) mod scheduled_emails;
 pub(super) mod standing_event;

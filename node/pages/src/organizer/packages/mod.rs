@@ -1,9 +1,11 @@
 //! `/organizer/packages`: the list of season tickets.
 
 pub(super) mod form;
+mod impact;
 pub(super) mod renewals;
 pub(super) mod subscribers;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use askama::Template;
@@ -83,6 +85,18 @@ fn sample_performance(organizer: &OrganizerContext, offer: &PackageOffer) -> Opt
     ids.find_map(|id| organizer.app.selling.performance_details_or_draft(*id))
 }
 
+/// Returns why the remaining performances of a series cannot be sold together, if they cannot.
+fn describe_obstacle(organizer: &OrganizerContext, offer: &PackageOffer) -> Option<String> {
+    let localizer = &organizer.localizer;
+    let is_open = offer.package.is_series() && localizer.now_ms() < offer.package.definition.on_sale_until_ms;
+    if !is_open || offer.dates.is_empty() || !offer.prices.is_empty() {
+        return None;
+    }
+    let dates = offer.dates.iter().filter_map(|id| organizer.app.selling.performance_or_draft(*id));
+    let maps: BTreeSet<_> = dates.map(|date| (date.hall, date.seat_map_version)).collect();
+    Some(localizer.t(if maps.len() > 1 { "package-unsellable-maps" } else { "package-unsellable-prices" }))
+}
+
 fn package_row(organizer: &OrganizerContext, venue: &Venue, offer: &PackageOffer) -> PackageRow {
     let texts = organizer.localizer.texts();
     let definition = &offer.package.definition;
@@ -95,7 +109,8 @@ fn package_row(organizer: &OrganizerContext, venue: &Venue, offer: &PackageOffer
         summary: summary.join(" · "),
         prices: texts.price_range(offer.prices.iter().map(|price| price.amount), offer.package.currency),
         saving: describe_saving(texts, offer),
-        sale_notice: sale_notice(&organizer.page_context, offer),
+        sale_notice: describe_obstacle(organizer, offer)
+            .or_else(|| sale_notice(&organizer.page_context, offer)),
         sold: texts.number(offer.package.subscriptions.into()),
     }
 }

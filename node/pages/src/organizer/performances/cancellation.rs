@@ -73,6 +73,10 @@ pub(in crate::organizer) async fn cancel_performance(
     let action = Action::CancelPerformance { performance: id, version, reason };
     // Do not check the status first, so that a repeated submission gets the original response.
     let details = organizer.load_performance(id)?;
+    let back = format!("/organizer/performances/{id}");
+    if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await? {
+        return Ok(page);
+    }
     match organizer.submit_action(&posted, &mut form_state, Some(action), first_pointer_segment).await? {
         Some(_written) => Ok(redirect_to(&format!("/organizer/performances/{id}?done=cancelled"))),
         None if !is_still_scheduled(&details) => Ok(redirect_to(&format!("/organizer/performances/{id}"))),

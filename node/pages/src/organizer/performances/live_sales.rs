@@ -58,6 +58,8 @@ struct LiveSalesPage {
     free: String,
     held: String,
     killed: String,
+    /// `None` without a general admission area.
+    withheld: Option<String>,
     money: Option<SalesTotalsView>,
     admissions: AdmissionsView,
     rows: Vec<CategoryRow>,
@@ -140,7 +142,21 @@ pub(in crate::organizer) async fn show_live_sales(
         .waitlist_offers
         .then(|| organizer.localizer.format_number(waitlist.waiting.into()));
     let earlier_scans = EarlierScans::after_rescheduling(&organizer, id).await?;
-    organizer.render(&LiveSalesPage { cancelled, earlier_scans, waiting_parties, add_ons, gaps, ..page })
+    let areas = organizer.app.selling.area_counts(id)?;
+    let counts = SeatStatusCounts::from_performance(&seats.performance).with_withheld(&areas);
+    let bar = OccupancyBar::new(&organizer.localizer, Some(counts));
+    let withheld: u64 = areas.iter().map(|area| u64::from(area.withheld)).sum();
+    let withheld = (!areas.is_empty()).then(|| organizer.localizer.format_number(withheld));
+    organizer.render(&LiveSalesPage {
+        bar,
+        withheld,
+        cancelled,
+        earlier_scans,
+        waiting_parties,
+        add_ons,
+        gaps,
+        ..page
+    })
 }
 
 fn build_page(
@@ -196,12 +212,14 @@ fn build_page(
         }),
         told: match done {
             "cancelled" => Some(localizer.t("org-told-cancelled")),
+            "capacity" => Some(localizer.t("capacity-saved")),
             "rescheduled" => Some(localizer.t("org-told-rescheduled")),
             "scans-undone" => Some(localizer.t("scans-undone")),
             "scans-kept" => Some(localizer.t("scans-kept")),
             _nothing => None,
         },
         bar: OccupancyBar::new(localizer, Some(counts)),
+        withheld: None,
         waiting_parties: None,
         add_ons: AddOnTable::default(),
         gaps: Gaps::default(),

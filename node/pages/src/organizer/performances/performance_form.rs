@@ -1,6 +1,8 @@
 //! `/organizer/events/{id}/performances/new` and `/organizer/performances/{id}/edit`: the time, hall and
 //! sales terms of a performance.
 
+use std::sync::Arc;
+
 use askama::Template;
 use axum::response::Response;
 use jiff::tz::TimeZone;
@@ -8,17 +10,19 @@ use marquee_formats::forms::TimesForm;
 use marquee_formats::forms::series::format_local_minute;
 use marquee_http::extract::{Id, Query};
 use marquee_http::{Problem, kinds};
-use marquee_ledger::{EventId, PerformanceId};
+use marquee_ledger::{EventId, PerformanceId, RequestKey, levels};
 use marquee_services::catalog::standing::{resize_for_performance, standing_capacity};
 use marquee_services::catalog::strict_times;
-use marquee_services::catalog::terms::{TermsRequest, move_first_terms_to_event};
+use marquee_services::catalog::terms::{RecordExtension, TermsRequest, move_first_terms_to_event};
 use marquee_services::selling::PerformanceDetails;
-use marquee_state::catalog::command::{Action, CreatedEntity, Outcome};
+use marquee_services::selling::capacity::{AreaEdit, CapacityPlan, change_capacity};
+use marquee_state::catalog::command::{Action, CreatedEntity, Outcome, PerformanceOffer};
 use marquee_state::catalog::entity::{Event, Schedule};
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::hall_selection::{HallQuery, SelectedHall, initial_hall};
 use crate::organizer::access::OrganizerContext;
+use crate::organizer::capacity::performance::{SHOWN, changed_number};
 use crate::organizer::forms::form::{
     Field, FieldGroup, FieldOption, FormValues, FormView, first_pointer_segment,
 };
@@ -27,7 +31,7 @@ use crate::organizer::localizer::Localizer;
 use crate::organizer::prices::terms_editor::performance_input::{self, EnteredTerms, field_for_pointer};
 use crate::organizer::view_models::Breadcrumb;
 use crate::web::error_pages::ProblemView;
-use crate::web::visit::{EmptyForm, NavItem, PageLayout, PostedForm, redirect_to};
+use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 
 #[derive(Template)]
 #[template(path = "organizer/offer.html")]
@@ -124,46 +128,85 @@ pub(in crate::organizer) async fn update_performance(
         }
     }
     let map_version = state.fields.parse_number("seat_map_version", &mut state.faulty);
-    let capacity = state.fields.parse_number::<u32>("capacity", &mut state.faulty);
+    let capacity = changed_number(&mut state, "capacity");
     let (hall, request) = existing_request(&organizer, &details, map_version)?;
     let terms = read_form(&organizer, &hall, request, Some(performance.schedule), &mut state);
     if performance_input::is_refresh(&state.fields) {
         return organizer.render(&build_edit_page(&organizer, &details, &terms, &state.without_errors())?);
     }
     let current = organizer.app.replica.catalog_cache().read().current_terms(performance);
-    if let Some(mut offer) = terms.confirmed_offer(&organizer.localizer, &current, &mut state) {
-        let version = state.version();
-        // With another version, the update is either refused or a repetition.
-        let capacity =
-            capacity.filter(|_capacity| version.is_none_or(|version| version == performance.stamp.version));
-        let save = async {
-            if let Some(capacity) = capacity {
-                offer.seat_map_version =
-                    Some(resize_for_performance(&organizer.writer, &details, hall.version, capacity).await?);
-            }
-            let action = Action::UpdatePerformance { performance: id, version, offer };
-            organizer
-                .writer
-                .write_with_terms(posted.idempotency_key(), action, terms.editor.resolved.extension())
-                .await
-                .map_err(Problem::from)
-        };
-        if state.record_result(save.await, field_for_pointer)?.is_some() {
-            return Ok(redirect_to(&format!("/organizer/performances/{id}")));
+    if let Some(offer) = terms.confirmed_offer(&organizer.localizer, &current, &mut state) {
+        let here = format!("/organizer/performances/{id}");
+        let action = Action::UpdatePerformance { performance: id, version: None, offer: offer.clone() };
+        if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action], &here).await? {
+            return Ok(page);
+        }
+        let extension = terms.editor.resolved.extension();
+        let update = Update { version: state.version(), offer, extension, capacity };
+        let result = update.save(&organizer, &details, posted.idempotency_key()).await;
+        if state.record_result(result, field_for_pointer)?.is_some() {
+            return Ok(redirect_to(&here));
         }
     }
     state.refresh_after_conflict(stored);
     organizer.show_rejected_form(&state, &build_edit_page(&organizer, &details, &terms, &state)?)
 }
 
+/// The valid input of the edit form.
+struct Update {
+    version: Option<u64>,
+    offer: PerformanceOffer,
+    extension: RecordExtension,
+    /// Set if the user changed the capacity of a standing hall.
+    capacity: Option<u32>,
+}
+
+impl Update {
+    /// Checks the capacity before the first write, and sets it last, because a new seat map version can reset it.
+    async fn save(
+        self,
+        organizer: &OrganizerContext,
+        details: &PerformanceDetails,
+        key: Option<RequestKey>,
+    ) -> Result<(), Problem> {
+        let Self { version, mut offer, extension, capacity } = self;
+        let (context, performance) = (organizer.context(), &details.performance);
+        let mut edits = Vec::new();
+        if organizer.app.replica.feature_level() >= levels::OWN_CAPACITY {
+            edits.extend(capacity.map(|capacity| AreaEdit::new(None, Some(capacity), None)));
+        } else if let Some(capacity) = capacity
+            // With another version, the update is either refused or a repetition.
+            && version.is_none_or(|version| version == performance.stamp.version)
+        {
+            let base = offer.seat_map_version.unwrap_or(performance.seat_map_version);
+            offer.seat_map_version =
+                Some(resize_for_performance(&organizer.writer, details, base, capacity).await?);
+        }
+        if !edits.is_empty() {
+            CapacityPlan::check(&context, &[Arc::clone(performance)], edits.clone()).await?;
+        }
+        let action = Action::UpdatePerformance { performance: performance.id, version, offer };
+        organizer.writer.write_with_terms(key, action, extension).await?;
+        if !edits.is_empty() {
+            let updated = organizer.load_performance(performance.id)?.performance;
+            change_capacity(&context, key, &[updated], edits).await?;
+        }
+        Ok(())
+    }
+}
+
 /// Deletes a performance that never had an order.
 pub(in crate::organizer) async fn delete_performance(
     organizer: OrganizerContext,
     Id(id): Id<PerformanceId>,
-    posted: PostedForm<EmptyForm>,
+    posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let details = organizer.load_performance(id)?;
     let action = Action::DeletePerformance { performance: id, version: None };
+    let back = format!("/organizer/performances/{id}");
+    if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await? {
+        return Ok(page);
+    }
     organizer.writer.write(posted.idempotency_key(), action).await?;
     Ok(redirect_to(&format!("/organizer/events/{}", details.event.id)))
 }
@@ -306,8 +349,11 @@ fn stored_form(
     if !is_standalone(organizer, performance.id) {
         fields.push("price_list", request.inheritance.price_list.to_string());
     }
-    if let Some(capacity) = standing_capacity(organizer.writer.replica(), &hall.hall, hall.version) {
-        fields.push("capacity", capacity.to_string());
+    if standing_capacity(organizer.writer.replica(), &hall.hall, hall.version).is_some()
+        && let Some(area) = organizer.app.selling.area_counts(performance.id)?.first()
+    {
+        fields.push("capacity", area.capacity.to_string());
+        fields.push(format!("{SHOWN}capacity"), area.capacity.to_string());
     }
     fields.push("version", performance.stamp.version.to_string());
     fields.push("seat_map_version", performance.seat_map_version.to_string());
@@ -362,6 +408,10 @@ fn build_edit_page(
     let mut form = terms
         .form_view(localizer, format!("{here}/edit"), groups, state)
         .with_hidden_field("version", state.fields.get("version"));
+    let shown_capacity = format!("{SHOWN}capacity");
+    if let Some(capacity) = state.fields.get_non_empty(&shown_capacity) {
+        form = form.with_hidden_field(&shown_capacity, capacity);
+    }
     if latest <= current {
         form = form.with_hidden_field("seat_map_version", current.to_string());
     }

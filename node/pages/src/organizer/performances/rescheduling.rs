@@ -124,6 +124,12 @@ pub(in crate::organizer) async fn reschedule_performance(
     if undo_before_ms.is_some() && !door::may_undo_any_scan(&context, id.office()) {
         return Err(Problem::forbidden("only the venue's organization can undo scans"));
     }
+    let back = format!("/organizer/performances/{id}");
+    if let Some(page) =
+        organizer.confirm_package_impact(&posted.form, action.iter().cloned().collect(), &back).await?
+    {
+        return Ok(page);
+    }
     if organizer.submit_action(&posted, &mut form_state, action, first_pointer_segment).await?.is_none() {
         return organizer.show_rejected_form(&form_state, &build_page(&organizer, &details, &form_state));
     }

@@ -7,8 +7,8 @@ use marquee_http::extract::Id;
 use marquee_http::{Problem, routes};
 use marquee_ledger::PriceListId;
 use marquee_services::catalog::terms::{
-    LayerChange, TermsReport, TermsScope, outdated_performances, preview_change, price_lists, read_layer,
-    save_change, update_outdated,
+    LayerChange, TermsReport, TermsScope, outdated_performances, planned_updates, preview_change,
+    price_lists, read_layer, save_change, update_outdated,
 };
 
 use super::list_conditions;
@@ -109,6 +109,12 @@ pub(in crate::organizer) async fn delete_price_list(
 ) -> Result<Response, Problem> {
     let version = posted.form.get("version").parse().ok();
     let change = LayerChange::new(organizer.grant.organization, TermsScope::List(id), version, None);
+    let updates = planned_updates(&organizer.context(), &change, false).await;
+    if let Some(page) =
+        organizer.confirm_package_impact(&posted.form, updates, routes::ORGANIZER_PRICE_LISTS.path).await?
+    {
+        return Ok(page);
+    }
     let report = save_change(&organizer.context(), posted.idempotency_key(), &change).await?;
     Ok(redirect_to(&saved_url(routes::ORGANIZER_PRICE_LISTS.path, &report)))
 }

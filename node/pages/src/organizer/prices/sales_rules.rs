@@ -104,6 +104,10 @@ pub(in crate::organizer) async fn submit_rules(
     // The offer repeats the schedule as it was read, so the write always needs a version.
     let version = state.version().or(Some(form.details.performance.stamp.version));
     let action = Action::UpdatePerformance { performance: id, version, offer };
+    let back = format!("/organizer/performances/{id}/rules");
+    if let Some(page) = organizer.confirm_package_impact(&posted.form, vec![action.clone()], &back).await? {
+        return Ok(page);
+    }
     let (key, extension) = (posted.idempotency_key(), editor.resolved.extension());
     let result = if basis.list.is_some() {
         organizer.writer.write_with_terms(key, action, extension).await

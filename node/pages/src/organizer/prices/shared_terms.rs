@@ -12,8 +12,8 @@ use marquee_ledger::{PriceListId, RequestKey, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::catalog::terms::{
     LayerChange, ListChoice, PartialTerms, TermsField, TermsLayer, TermsReport, TermsScope,
-    include_exceptions, layer_venues, layer_zone, needs_all_venues, new_list_id, preview_change,
-    preview_exceptions, read_layer, resolve_layer, save_change,
+    include_exceptions, layer_venues, layer_zone, needs_all_venues, new_list_id, planned_updates,
+    preview_change, preview_exceptions, read_layer, resolve_layer, save_change,
 };
 use marquee_state::catalog::entity::PriceCategory;
 use marquee_state::catalog::terms::country_currency;
@@ -122,11 +122,16 @@ pub(in crate::organizer) async fn submit_terms(
             };
         }
     }
+    let includes_exceptions = was_previewed && state.fields.contains("include");
+    let updates = planned_updates(context, &change, includes_exceptions).await;
+    if let Some(page) = organizer.confirm_package_impact(&posted.form, updates, &form.action).await? {
+        return Ok(page);
+    }
     let result = save_change(context, key, &change).await;
     let Some(report) = state.record_result(result, field_of)? else { return form.reject(state) };
     let next = if form.is_list() { routes::ORGANIZER_PRICE_LISTS.path } else { form.action.as_str() };
     let mut url = saved_url(next, &report);
-    if was_previewed && state.fields.contains("include") {
+    if includes_exceptions {
         let kept = include_exceptions(context, &change).await?;
         if kept > 0 {
             url = format!("{url}&kept={kept}");

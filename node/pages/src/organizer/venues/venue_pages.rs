@@ -81,6 +81,7 @@ struct HallRow {
     name: String,
     seats: String,
     standing: String,
+    has_areas: bool,
     capacity: String,
     categories: Vec<(String, String)>,
 }
@@ -238,6 +239,7 @@ fn build_edit_page(organizer: &OrganizerContext, venue: &Venue, form_state: &For
             href: format!("/organizer/halls/{}", hall.id),
             name: hall.name.clone(),
             seats: number(map.map_or(0, |map| map.seats)),
+            has_areas: map.is_some_and(|map| map.standing > 0),
             standing: number(map.map_or(0, |map| map.standing)),
             capacity: localizer.format_number(map.map_or(0, |map| map.capacity())),
             categories: map

@@ -131,7 +131,9 @@ pub(crate) fn sale_notice(page_context: &PageContext, offer: &PackageOffer) -> O
     let now_ms = page_context.app.now_ms();
     let definition = &offer.package.definition;
     let key = match offer.dates.iter().find_map(|id| selling.performance_details(*id)) {
-        _any if offer.prices.is_empty() || now_ms >= definition.on_sale_until_ms => "sale-is-over",
+        _any if now_ms >= definition.on_sale_until_ms => "sale-is-over",
+        Some(_first) if offer.prices.is_empty() && offer.package.is_series() => "sale-is-stopped",
+        _any if offer.prices.is_empty() => "sale-is-over",
         None => "draft-label",
         Some(first) if selling.is_online_sale_stopped(first.performance.id) => "sale-is-stopped",
         Some(first) if now_ms < definition.on_sale_from_ms => {

@@ -45,6 +45,8 @@ impl Edit {
 pub struct HallChangeLosses {
     /// Whether seats of the old hall are killed.
     pub has_kills: bool,
+    /// Whether an area of the old hall has its own capacity or withheld tickets.
+    pub has_own_capacity: bool,
     /// Whether a waiting room is scheduled.
     pub has_waiting_room: bool,
     /// The key by which imports find the performance.
@@ -132,6 +134,10 @@ impl Planner {
         let has_waiting_room = self.has_waiting_room(id).await?;
         Ok(HallChangeLosses {
             has_kills: inventory.seats().killed > 0,
+            has_own_capacity: inventory
+                .area_counts()
+                .iter()
+                .any(|area| area.is_overridden || area.withheld > 0),
             has_waiting_room,
             import_key: before.stamp.key.clone(),
         })

@@ -1,4 +1,4 @@
-//! Killed seats and waiting rooms, which a copy does not get with the terms of its original.
+//! Killed seats, capacities and waiting rooms, which a copy does not get with the terms of its original.
 
 use std::sync::Arc;
 
@@ -13,6 +13,7 @@ use super::changes::outdated;
 use super::{Planner, Proposal};
 use crate::Problem;
 use crate::catalog::step_keys::derive_key;
+use crate::selling::capacity::{AreaEdit, change_capacity, read_areas};
 use crate::selling::use_cases::kill_seats;
 
 /// Maximum number of performances whose seats are read or killed at the same time.
@@ -83,6 +84,47 @@ impl Planner {
             for result in join_all(writes).await {
                 result?;
             }
+        }
+        Ok(())
+    }
+
+    /// Gives the created copies their originals' own capacities and withheld tickets, including those that comps took.
+    ///
+    /// # Errors
+    /// If the venue's leader does not respond. Repeating the call changes the remaining copies.
+    #[compile_once]
+    pub async fn copy_capacities(
+        &self,
+        key: Option<RequestKey>,
+        proposals: &[Proposal],
+    ) -> Result<(), Problem> {
+        for batch in proposals.chunks(CONCURRENT_MAX) {
+            let mut writes = Vec::new();
+            for proposal in batch {
+                writes.push(self.copy_capacity(key, proposal));
+            }
+            for result in join_all(writes).await {
+                result?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn copy_capacity(&self, key: Option<RequestKey>, proposal: &Proposal) -> Result<(), Problem> {
+        let copy = self.existing_copy(proposal).filter(|copy| copy.schedule.is_planned());
+        let (Some(original), Some(copy)) = (&proposal.original, copy) else { return Ok(()) };
+        let map = self.context.selling().seat_map(&copy)?;
+        let mut edits = Vec::new();
+        for (area, count) in read_areas(&self.context, original).await? {
+            let Some(target) = map.map.areas.iter().find(|target| target.key == area.key) else { continue };
+            let capacity = count.is_overridden.then_some(count.capacity);
+            let withheld = count.withheld_with_comps().min(capacity.unwrap_or(target.capacity));
+            if capacity.is_some() || withheld > 0 {
+                edits.push(AreaEdit::new(Some(area.key), capacity, Some(withheld)));
+            }
+        }
+        if !edits.is_empty() {
+            change_capacity(&self.context, key, &[copy], edits).await?;
         }
         Ok(())
     }

@@ -145,7 +145,8 @@ impl Planner {
     }
 
     /// Moves the start, and with it the opening of the doors and the end of the sale.
-    pub(super) fn shifted(&self, before: Schedule, slot: Slot) -> Schedule {
+    #[must_use]
+    pub fn shifted(&self, before: Schedule, slot: Slot) -> Schedule {
         let starts_at_ms = self.clock.instant_ms(slot.day, slot.minute);
         let shift = |at_ms: u64| at_ms.saturating_add(starts_at_ms).saturating_sub(before.starts_at_ms);
         let after = Schedule {

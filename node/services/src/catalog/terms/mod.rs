@@ -49,6 +49,8 @@ pub use marquee_state::catalog::terms::{
     TermsField, TermsLayer, TermsPrice, TermsRequest, TermsScope, TermsSource,
 };
 pub use outlook::{DISTANT_START_MS, layer_venues, resolve_layer};
-pub use rollout::{AffectedPerformance, ReportPage, TermsReport, outdated_performances, update_outdated};
+pub use rollout::{
+    AffectedPerformance, ReportPage, TermsReport, outdated_performances, planned_updates, update_outdated,
+};
 pub use warnings::{TermsWarning, WarningContext, lost_charge_warnings, terms_warnings};
 pub use worker::run_terms_update_worker;

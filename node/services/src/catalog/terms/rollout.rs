@@ -20,7 +20,7 @@ use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::organizations::{Grant, Permission};
 use tokio::time::{Instant, timeout_at};
 
-use super::layers::{authorize_scope, covers};
+use super::layers::{authorize_scope, check_change, covers};
 use super::{LayerChange, PartialTerms, ResolvedTerms, Resolver, TermsRequest, TermsScope, exceptions};
 use crate::catalog::{CatalogWriter, WriteError};
 use crate::{Problem, RequestContext};
@@ -111,6 +111,33 @@ pub async fn update_outdated(
     let mut rollout = Rollout::plan(context, &grant, scope, None).await;
     rollout.apply().await;
     Ok(rollout.report(ReportPage::default()))
+}
+
+/// Returns the updates of performances that a change would cause, optionally with those of its
+/// [exceptions](super::preview_exceptions). There are none if the change would be rejected.
+#[compile_once]
+pub async fn planned_updates(
+    context: &RequestContext,
+    change: &LayerChange,
+    includes_exceptions: bool,
+) -> Vec<Action> {
+    let Ok((grant, _current)) = check_change(context, change) else { return Vec::new() };
+    let mut actions = Vec::new();
+    for goal in [Some(Goal::Inherit), includes_exceptions.then_some(Goal::Include(change.scope))]
+        .into_iter()
+        .flatten()
+    {
+        let rollout = Rollout::plan_for(goal, context, &grant, change.scope, Some(change)).await;
+        for (nth, id) in rollout.outdated.keys().enumerate() {
+            if let Some(offer) = rollout.find_update(*id).and_then(|update| update.offer().ok()) {
+                actions.push(Action::UpdatePerformance { performance: *id, version: None, offer });
+            }
+            if nth.is_multiple_of(BATCH_SIZE) {
+                tokio::task::yield_now().await;
+            }
+        }
+    }
+    actions
 }
 
 /// The way in which a [`Rollout`] changes performances.

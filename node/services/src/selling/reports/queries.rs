@@ -9,6 +9,7 @@ use marquee_cluster::queries::orders::RevenueQuery;
 use marquee_cluster::queries::sales::InventoryQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_ledger::capacity::AreaCount;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, PerformanceId, read};
 use marquee_replication::GroupId;
@@ -21,7 +22,7 @@ use crate::selling::SalesService;
 use crate::selling::remote_records::by_remote_venue;
 
 /// The maximum number of performances per query to a group.
-pub(super) const MAX_PERFORMANCES_PER_QUERY: usize = 500;
+pub(in crate::selling) const MAX_PERFORMANCES_PER_QUERY: usize = 500;
 /// How long a page waits for the seat counts of a venue without a local replica.
 const SEAT_COUNTS_TIMEOUT: Duration = Duration::from_millis(1_500);
 
@@ -36,7 +37,7 @@ pub struct SeatStatusCounts {
     pub held: u32,
     /// Seats sold. If only the available count is known, all other seats count as sold.
     pub booked: u32,
-    /// Seats taken off sale.
+    /// Seats taken off sale, and withheld tickets.
     pub killed: u32,
 }
 
@@ -45,6 +46,16 @@ impl SeatStatusCounts {
     #[must_use]
     pub fn from_performance(sold: &read::Performance) -> Self {
         Self::sum(sold.seats, &sold.areas)
+    }
+
+    /// Adds the withheld tickets, which a performance summary lacks.
+    #[must_use]
+    pub fn with_withheld(mut self, areas: &[AreaCount]) -> Self {
+        for area in areas {
+            self.killed = self.killed.saturating_add(area.withheld);
+            self.capacity = self.capacity.saturating_add(area.withheld);
+        }
+        self
     }
 
     fn sum(seats: read::SeatCounts, areas: &[read::AreaCounts]) -> Self {
@@ -95,7 +106,11 @@ impl SalesService {
             }
             all.push(match snapshots.get(&group).and_then(Option::as_ref) {
                 Some(snapshot) => {
-                    snapshot.ledger()?.performance(*id)?.map(|sold| SeatStatusCounts::from_performance(&sold))
+                    let ledger = snapshot.ledger()?;
+                    let areas = ledger.area_counts(*id)?;
+                    ledger
+                        .performance(*id)?
+                        .map(|sold| SeatStatusCounts::from_performance(&sold).with_withheld(&areas))
                 }
                 None => context.spread.availability(*id).map(|free| SeatStatusCounts {
                     capacity: free.capacity,
@@ -136,7 +151,10 @@ impl SalesService {
             for (id, inventory) in performances.into_iter().zip(inventories) {
                 remote.insert(
                     id,
-                    inventory.map(|counts| SeatStatusCounts::sum(counts.seats(), &counts.areas())),
+                    inventory.map(|counts| {
+                        SeatStatusCounts::sum(counts.seats(), &counts.areas())
+                            .with_withheld(counts.area_counts())
+                    }),
                 );
             }
         }

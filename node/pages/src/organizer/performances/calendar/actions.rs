@@ -10,6 +10,7 @@ use marquee_formats::forms::series::format_local_minute;
 use marquee_http::Problem;
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
 use marquee_services::catalog::planner::{Slot, WEEK_DAYS, add_days, minute_of};
+use marquee_state::catalog::command::Action;
 
 use super::{Calendar, parse_day};
 use crate::organizer::access::OrganizerContext;
@@ -31,6 +32,12 @@ pub(in crate::organizer) async fn submit_change(
     }
     if !calendar.confirm_hall_change(&mut state).await? {
         return organizer.show_rejected_form(&state, &calendar.build_page(&state, obstacles).await?);
+    }
+    if let Some(page) = organizer
+        .confirm_package_impact(fields, calendar.planned_actions(fields), &calendar.href(calendar.first))
+        .await?
+    {
+        return Ok(page);
     }
     let key = posted.content_idempotency_key();
     let (result, time_field) = match fields.get("act").as_str() {
@@ -96,6 +103,7 @@ impl Calendar<'_> {
             return Ok(None);
         }
         self.planner.create(key, &proposals).await?;
+        self.planner.copy_capacities(key, &proposals).await?;
         if copies_kills {
             let reason = self.organizer.localizer.t("planner-kill-reason");
             self.planner.copy_kills(key, &proposals, &losses, &reason).await?;
@@ -103,6 +111,24 @@ impl Calendar<'_> {
         // All copies must be in view, because only that week gets published.
         let week = if days == WEEK_DAYS { self.week_href(target) } else { self.href(target) };
         Ok(Some(format!("{week}&done=copy")))
+    }
+
+    /// Returns the effect of a move or removal on the existing performance. In another hall, a new one replaces it.
+    fn planned_actions(&self, fields: &FormValues) -> Vec<Action> {
+        let id = fields.get("edit").parse().ok().filter(|_id| fields.get("act") == "move");
+        let Some(known) = id.and_then(|id| self.planner.performance(id)) else { return Vec::new() };
+        let performance = known.id;
+        if fields.contains("remove")
+            || fields.get("hall").parse::<HallId>().is_ok_and(|hall| hall != known.hall)
+        {
+            return vec![Action::DeletePerformance { performance, version: None }];
+        }
+        let (Ok(day), Ok(time)) = (day_field(fields, "day"), datetime::parse_time(&fields.get("time")))
+        else {
+            return Vec::new();
+        };
+        let schedule = self.planner.shifted(known.schedule, Slot::new(known.hall, day, minute_of(time)));
+        vec![Action::Reschedule { performance, version: None, schedule }]
     }
 
     async fn move_or_remove(&self, key: Option<RequestKey>, fields: &FormValues) -> Result<String, Problem> {

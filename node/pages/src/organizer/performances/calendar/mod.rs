@@ -196,6 +196,7 @@ impl<'o> Calendar<'o> {
         let localizer = &self.organizer.localizer;
         let messages = [
             losses.has_kills.then(|| localizer.t("planner-loses-kills")),
+            losses.has_own_capacity.then(|| localizer.t("capacity-hall-change")),
             losses.has_waiting_room.then(|| localizer.t("planner-loses-room")),
             losses.import_key.map(|key| localizer.with("planner-loses-key", "key", &key)),
         ];

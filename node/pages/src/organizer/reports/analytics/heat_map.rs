@@ -8,7 +8,8 @@ use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::reports::sales::SeatSalesCounts;
 use marquee_http::Problem;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, HallId};
+use marquee_ledger::{EventId, HallId, PerformanceId};
+use marquee_services::selling::capacity::fetch_inventories;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::has_seats;
 use marquee_state::catalog::entity::Performance;
@@ -76,20 +77,44 @@ pub(super) async fn build_heat_map(
         let read_max = (SEATS_READ_MAX / map.map.seats.len().max(1)).max(1);
         let is_sample =
             performances.len().min(read_max) < app.replica.catalog_cache().read().performance_count(event);
-        let ids = performances.iter().take(read_max).map(|performance| performance.id).collect();
-        let sold = app.selling.seat_sales_counts(ids).await?;
+        let ids: Vec<_> = performances.iter().take(read_max).map(|performance| performance.id).collect();
+        let sold = app.selling.seat_sales_counts(ids.clone()).await?;
         if sold.performances > 0 {
+            let capacities = area_capacities(organizer, &map, &ids).await?;
             let name = app.replica.catalog_cache().read().hall(first.hall).map(|hall| hall.name.clone());
             return Ok(Some(HeatMap::new(
                 &organizer.localizer,
                 name.unwrap_or_default(),
                 &map,
                 &sold,
+                &capacities,
                 is_sample,
             )));
         }
     }
     Ok(None)
+}
+
+/// Sums each area's capacity over those of the performances that have sales.
+async fn area_capacities(
+    organizer: &OrganizerContext,
+    map: &HallMap,
+    ids: &[PerformanceId],
+) -> Result<Vec<u64>, Problem> {
+    let mut sums = vec![0; map.map.areas.len()];
+    if sums.is_empty() {
+        return Ok(sums);
+    }
+    for inventory in fetch_inventories(&organizer.app.replica, ids).await?.values() {
+        if inventory.seats().booked == 0 && inventory.areas().iter().all(|area| area.booked == 0) {
+            continue;
+        }
+        for (index, (sum, area)) in sums.iter_mut().zip(&map.map.areas).enumerate() {
+            *sum +=
+                u64::from(inventory.area_counts().get(index).map_or(area.capacity, |count| count.capacity));
+        }
+    }
+    Ok(sums)
 }
 
 /// Returns the first wanted performance and others with the same version of its seat map. Past performances are the
@@ -128,14 +153,15 @@ impl HeatMap {
         hall: String,
         map: &HallMap,
         sold: &SeatSalesCounts,
+        capacities: &[u64],
         is_sample: bool,
     ) -> Self {
         Self {
             hall,
             dates: localizer.count("sales-heat-dates", u64::from(sold.performances)),
             is_sample,
-            picture: (map.map.seats.len() <= SEATS_DRAWN_MAX).then(|| FloorPlan::new(map, sold)),
-            sections: section_occupancy(localizer, map, sold),
+            picture: (map.map.seats.len() <= SEATS_DRAWN_MAX).then(|| FloorPlan::new(map, sold, capacities)),
+            sections: section_occupancy(localizer, map, sold, capacities),
         }
     }
 }
@@ -150,8 +176,8 @@ fn shade_index(sold: u64, of: u64) -> u32 {
 }
 
 impl FloorPlan {
-    fn new(map: &HallMap, sold: &SeatSalesCounts) -> Self {
-        let (map, performances) = (&map.map, u64::from(sold.performances));
+    fn new(map: &HallMap, sold: &SeatSalesCounts, capacities: &[u64]) -> Self {
+        let map = &map.map;
         let most = u64::from(sold.seats.iter().copied().max().unwrap_or(0));
         let mut shades = vec![String::new(); SHADE_COUNT as usize + 1];
         for ((x, y), count) in map.seats.x.iter().zip(&map.seats.y).zip(&sold.seats) {
@@ -159,9 +185,12 @@ impl FloorPlan {
             let shade = &mut shades[shade_index(u64::from(*count), most) as usize];
             _ = write!(shade, "M{x} {y}h0");
         }
-        let areas = map.areas.iter().zip(&sold.areas).map(|(area, count)| {
-            (svg_points(&area.outline), shade_index(*count, performances * u64::from(area.capacity)))
-        });
+        let areas = map
+            .areas
+            .iter()
+            .zip(&sold.areas)
+            .zip(capacities)
+            .map(|((area, count), capacity)| (svg_points(&area.outline), shade_index(*count, *capacity)));
         Self {
             width: map.width,
             height: map.height,
@@ -177,7 +206,12 @@ fn svg_points(points: &[(u32, u32)]) -> String {
 }
 
 /// Returns the share of seats sold per section, in hall order.
-fn section_occupancy(localizer: &Localizer, map: &HallMap, sold: &SeatSalesCounts) -> Vec<SectionOccupancy> {
+fn section_occupancy(
+    localizer: &Localizer,
+    map: &HallMap,
+    sold: &SeatSalesCounts,
+    capacities: &[u64],
+) -> Vec<SectionOccupancy> {
     let (map, performances) = (&map.map, u64::from(sold.performances));
     let mut sums: BTreeMap<u16, (u64, u64)> = BTreeMap::new();
     let mut seats = sold.seats.iter();
@@ -186,10 +220,10 @@ fn section_occupancy(localizer: &Localizer, map: &HallMap, sold: &SeatSalesCount
         *sold += seats.by_ref().take(row.seats as usize).map(|count| u64::from(*count)).sum::<u64>();
         *of += u64::from(row.seats) * performances;
     }
-    for (area, count) in map.areas.iter().zip(&sold.areas) {
+    for ((area, count), capacity) in map.areas.iter().zip(&sold.areas).zip(capacities) {
         let (sold, of) = sums.entry(area.section).or_default();
         *sold += count;
-        *of += u64::from(area.capacity) * performances;
+        *of += capacity;
     }
     let named = sums.into_iter().filter(|(_section, (_sold, of))| *of > 0);
     let named = named.map(|(section, (sold, of))| {
