@@ -4,11 +4,11 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 
 import { readQr } from "../../../node/pages/assets/door/qr.js";
+import { field, fill, follow, group, newEvent, newSeller } from "../src/back-office.js";
 import { eventually, newPerson, openBrowser } from "../src/browser.js";
-import { measureEffort } from "../src/effort.js";
 import { install } from "../src/installation.js";
-import { api, signedIn } from "../src/marquee.js";
-import { book, signInAs } from "../src/pages.js";
+import { api } from "../src/marquee.js";
+import { book } from "../src/pages.js";
 import { chooseCard } from "../src/paying.js";
 
 /** @import { Locator, Page } from "playwright-core" */
@@ -37,48 +37,6 @@ after(async () => {
   await browser?.close();
   await node?.stop();
 });
-
-const field = (page, label) => page.getByRole("main").getByLabel(new RegExp(`^${label}( optional)?$`)).and(page.locator("input, select"));
-const group = (page, name) => page.getByRole("group", { name, exact: true });
-
-async function fill(page, values) {
-  for (const [label, value] of Object.entries(values)) await field(page, label).fill(value);
-}
-
-/** Clicks a link or button, and waits for the next page. */
-async function follow(page, name) {
-  const control = page.getByRole("link", { name, exact: true }).or(page.getByRole("button", { name, exact: true }));
-  await Promise.all([page.waitForEvent("load"), control.first().click()]);
-  assert.deepEqual(await page.getByTestId(/^(faults|warnings)$/).allInnerTexts(), [], `after "${name}"`);
-}
-
-/**
- * Opens the form for a new event.
- * @param {import("playwright-core").Page} page
- * @param {"With seats" | "Without seats"} answer
- */
-async function newEvent(page, answer) {
-  await page.getByRole("button", { name: "New event" }).click();
-  await Promise.all([page.waitForEvent("load"), page.getByRole("link", { name: answer }).click()]);
-}
-
-/** Creates an approved, empty organization with the payout account that `marquee init` requires, and opens its first page. */
-async function newSeller(name) {
-  await guest("POST", "/v1/accounts", { ...node.login(name), name });
-  const seller = await signedIn(node, name);
-  const { id } = await seller("POST", "/v1/organizations", { name });
-  await (await signedIn(node, "operator"))("PUT", `/v1/organizations/${id}/status`, { status: "active" });
-  const { page, wrong } = await newPerson(browser, node.url, { viewport: { width: 1366, height: 900 } });
-  await signInAs(page, node, name);
-  await page.goto("/organizer/payouts");
-  await page.getByTestId("payouts-form-save").click();
-  await page.waitForURL((url) => url.origin !== node.url);
-  await page.getByRole("button").click();
-  await page.locator("[data-testid=payouts-status][data-status=ready]").waitFor();
-  const effort = await measureEffort(page);
-  await page.goto("/organizer");
-  return { seller, page, wrong, effort };
-}
 
 async function addVenue(seller, kind, halls) {
   const { id } = await seller("POST", "/v1/venues", { name: `Roosevelt ${kind}`, kind, ...CITY });
@@ -251,7 +209,7 @@ async function shownCode(page) {
 }
 
 test("a club publishes a standing night", async (t) => {
-  const { seller, page, wrong, effort } = await newSeller("club");
+  const { seller, page, wrong, effort } = await newSeller(node, browser, "club");
   await follow(page, "Events");
   await newEvent(page, "Without seats");
   await fill(page, {
@@ -289,7 +247,7 @@ test("a club publishes a standing night", async (t) => {
 });
 
 test("a theater with a hall publishes six performances with two ticket types and tax", async (t) => {
-  const { seller, page, wrong, effort } = await newSeller("theater");
+  const { seller, page, wrong, effort } = await newSeller(node, browser, "theater");
   await addVenue(seller, "theater", ["Main stage"]);
   await follow(page, "Events");
   await newEvent(page, "With seats");
@@ -412,7 +370,7 @@ test("a theater with a hall publishes six performances with two ticket types and
 });
 
 test("a cinema with its films and price lists", async (t) => {
-  const { seller, page, wrong, effort } = await newSeller("cinema");
+  const { seller, page, wrong, effort } = await newSeller(node, browser, "cinema");
   const screens = { "Screen 1": "Metropolis", "Screen 2": "Nosferatu", "Screen 3": "Sunrise" };
   const venue = await addVenue(seller, "cinema", Object.keys(screens));
   for (const title of Object.values(screens)) await seller("POST", "/v1/events", { kind: "movie", title, duration_min: 100 });
