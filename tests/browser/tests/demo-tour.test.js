@@ -123,6 +123,20 @@ test("plan a week, and find the cards", async () => {
   await page.getByText("$50.00").first().waitFor();
 });
 
+test("book a time slot at the museum", async () => {
+  await start("museum");
+  assert.equal(await page.getByTestId("brand").innerText(), "Tidewater Museum");
+  await page.getByTestId("performance").last().click();
+  await page.locator("#ticket-form[data-ready]").getByText("Infant").first().waitFor();
+  await start("museum", "detour");
+  await page.getByRole("button", { name: "Till 1" }).waitFor();
+});
+
+test("read the club's guest list", async () => {
+  await start("club");
+  assert.equal(await page.getByTestId("guests-arrived").innerText(), "Arrived: 0 of 12");
+});
+
 test("take the cinema offline", async () => {
   const card = page.getByTestId("try-outage");
   await page.goto("/demo");

@@ -37,6 +37,22 @@ test("the standing night has a tier by quantity and an add-on with stock", async
   assert.deepEqual([night.tiers[0].quantity, night.add_ons[0].stock, night.all_in_prices[0].amount], [10, 8, 2400]);
 });
 
+test("the museum has an admission window, and the club withholds tickets", async () => {
+  const ownerApi = (name) => signedIn({ ...node, login: () => ({ ...node.login("organizer"), email: `${name}@marquee.example` }) }, name);
+  const slot = await organizer("GET", await performancePath("keepers"));
+  const museum = await ownerApi("museum");
+  const rules = await museum("GET", `/v1/offices/${slot.venue.id}/rules?performance_id=${slot.id}`);
+  assert.deepEqual([rules.opens_minutes_before, rules.closes_minutes_after], [15, 30]);
+  const { availability } = await organizer("GET", await performancePath("pressure"));
+  assert.equal(availability.free, 250 - 30);
+});
+
+test("the search of the three sellers' marketplace finds gift cards and season tickets", async () => {
+  for (const [words, name] of [["gift+card", "Grand Lake Theatre"], ["season+tickets", "Masterworks Series"]]) {
+    assert.match(await (await fetch(`${node.url}/search?q=${words}`)).text(), new RegExp(`data-testid="(gift-card-result|package-card)"[^]*${name}`));
+  }
+});
+
 test("the box office login leads to the cinema's till", async () => {
   const { page } = await newPerson(browser, node.url);
   await signInAs(page, node, "box_office");

@@ -1,19 +1,31 @@
 //! The museum and the club, which are sellers of their own. Repeating the setup keeps their organizers' edits.
 
+use std::sync::Arc;
+
+use futures_util::future::try_join_all;
 use marquee_formats::import::SourceFile;
 use marquee_ledger::office::door::AdmissionRules;
 use marquee_ledger::{OfficeId, OrganizationId, VenueId};
 use marquee_pages::demo::{CLUB_EMAIL, CLUB_KEY, MUSEUM_EMAIL, MUSEUM_KEY, venue_by_key};
 use marquee_services::office::door;
+use marquee_services::selling::capacity::{AreaEdit, change_capacity, editable_performances};
+use marquee_services::selling::guest_lines;
+use marquee_services::selling::guest_list::{self, NewGuests};
+use marquee_services::{Problem, RequestContext};
 use marquee_state::accounts::Role;
+use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Edit, ProfileField};
 
+use super::history::random_secret;
 use super::staff::claims_for;
 use super::{create_demo_account, sales_rules};
 use crate::cli::{CliError, import};
 use crate::node::Node;
 
 const MINUTE_MS: u64 = 60_000;
+/// The guests take 12 of these.
+const WITHHELD_TICKETS: u32 = 30;
+const GUESTS: &str = "Ana Ruiz +2\nJonah Weiss +1\nMei Tanaka\nTheo Brandt +3\nZara Idowu +1";
 
 const MUSEUM: Seller = Seller {
     email: MUSEUM_EMAIL,
@@ -66,7 +78,29 @@ pub(super) async fn add_museum(node: &Node) -> Result<(), CliError> {
 
 /// Adds the club, with withheld tickets and a guest list for each coming night.
 pub(super) async fn add_club(node: &Node) -> Result<(), CliError> {
-    CLUB.add(node).await.map(drop)
+    let venue = CLUB.add(node).await?;
+    let context = RequestContext::new(node.app().clone(), Some(claims_for(node, CLUB_EMAIL).await?));
+    let nights: Vec<Arc<Performance>> = context
+        .replica()
+        .catalog_cache()
+        .read()
+        .upcoming_at_venue(venue, context.now_ms())
+        .cloned()
+        .collect();
+    let nights = editable_performances(&context, nights);
+    let added = try_join_all(nights.iter().map(|night| Box::pin(add_guests(&context, night)))).await;
+    added.map(drop).map_err(|problem| CliError::new(problem.message()))
+}
+
+async fn add_guests(context: &RequestContext, night: &Arc<Performance>) -> Result<(), Problem> {
+    if !guest_list::list(context, night.id).await?.is_empty() {
+        return Ok(());
+    }
+    let withheld = AreaEdit::new(None, None, Some(WITHHELD_TICKETS));
+    change_capacity(context, None, std::slice::from_ref(night), vec![withheld]).await?;
+    let guests = NewGuests::new(guest_lines::parse(GUESTS), String::new());
+    let preview = guest_list::preview(context, night.id, guests).await?;
+    guest_list::add(context, None, random_secret(), night.id, &preview).await.map(drop)
 }
 
 impl Seller {
