@@ -40,12 +40,12 @@ pub(super) struct EncryptedTicketHolder {
     sealed: String,
 }
 
-/// An entry of the guest list. It is not encrypted, because a guest has no code to show.
+/// An entry of the guest list, or a booking with attendees. It is not encrypted, so that staff can find it without a code.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct DoorGuest {
     /// The booking's short number.
     number: String,
-    /// The guest's name.
+    /// The guest's or buyer's name.
     name: String,
     /// The valid tickets.
     tickets: Vec<DoorGuestTicket>,
@@ -122,8 +122,12 @@ impl NameBatch {
         version_of(&(&self.bookings, format_version(door)))
     }
 
+    /// Returns the bookings that a scanner can find by name while it is offline.
     pub(super) fn guests(&self, door: &Door<'_>) -> Vec<DoorGuest> {
-        let listed = self.bookings.iter().filter(|(order, ..)| order.is_on_guest_list());
+        let listed = self
+            .bookings
+            .iter()
+            .filter(|(order, attendees, ..)| order.is_on_guest_list() || !attendees.is_empty());
         let guests = listed.map(|(order, attendees, note, extras)| {
             let tickets = order.valid_tickets().filter_map(|(index, _ticket)| {
                 let index = u8::try_from(index).ok()?;

@@ -78,7 +78,8 @@ struct DoorNameBatch {
     /// Omitted if the request listed this version.
     #[serde(skip_serializing_if = "Option::is_none")]
     names: Option<Vec<EncryptedTicketHolder>>,
-    /// The bookings that are on the guest list. Returned with `names`, to staff who may search, if there are any.
+    /// The bookings that are on the guest list or have attendees. Returned with `names`, to staff who may search, if there
+    /// are any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     guests: Vec<DoorGuest>,
 }

@@ -86,7 +86,7 @@ door-group = { $count ->
 }
 door-group-result = { $admitted } von { $count } eingelassen
 door-ticket-number = Ticket { $number }
-door-found-offline = Offline lässt sich nur die Gästeliste durchsuchen.
+door-found-offline = Offline lassen sich nur die Gästeliste und personalisierte Tickets durchsuchen.
 door-later = Späteres Zeitfenster
 door-later-advice = Eingelassen, aber das Ticket gilt für { $time }.
 

@@ -37,6 +37,7 @@ const GUIDES: &[(&str, &str)] = &[
     ("/organizer/logo", "storefront#brand-logo-and-color"),
     ("/organizer/order-imports", "importing#sold-tickets"),
     ("/organizer/orders", "organizer#find-an-order-and-resend-its-tickets"),
+    ("/organizer/orders/{id}/attendees", "support#names-on-tickets"),
     ("/organizer/orders/{id}/exchange", "exchanges"),
     ("/organizer/packages", "guides/season-tickets"),
     ("/organizer/payouts", "payouts"),
