@@ -155,6 +155,39 @@ test("standing room has steppers and one button, with and without JavaScript", a
   }
 });
 
+test("another ticket gets a name field, and the typed names stay", async () => {
+  const organizer = await signedIn(node, "organizer");
+  const id = await putStandingOnSale(organizer, (await putOnSale(organizer)).venue);
+  const { id: named } = (await organizer("GET", `/v1/performances/${id}`)).event;
+  await organizer("PUT", `/v1/events/${named}`, { title: "Cellar Sessions", ticket_policy: { attendee_names: true, transfers: false } }, { "if-match": "*" });
+  const { context, page, wrong } = await newPerson(browser, node.url, { viewport: PHONE });
+  await page.goto(`/performances/${id}`);
+  await page.locator("#ticket-form[data-ready]").waitFor();
+  await page.getByLabel("Quantity: Adult").fill("1");
+  await page.getByRole("button", { name: "Continue" }).click();
+  await page.getByTestId("pay").waitFor();
+  await page.waitForLoadState();
+  const names = page.getByTestId("attendee");
+  await names.fill("Ida Lund");
+  await page.getByLabel("One more").click();
+  await names.nth(1).fill("Jo Berg");
+  assert.equal(await names.first().inputValue(), "Ida Lund");
+  await inspect(page, "names-checkout");
+  await page.locator("[name=name]").fill("Ada");
+  await page.locator("[name=email]").fill("ada@example.com");
+  await chooseCard(page);
+  await page.getByTestId("pay").click();
+  await page.getByTestId("attendees-link").click();
+  await page.getByTestId("attendees-form").waitFor();
+  await inspect(page, "names-form");
+  await names.nth(1).fill("Kai Holm");
+  await page.getByTestId("attendees-save").click();
+  await page.getByTestId("attendees-link").waitFor();
+  assert.deepEqual(await page.getByTestId("attendee-name").allInnerTexts(), ["Ida Lund", "Kai Holm"]);
+  assert.deepEqual(wrong, []);
+  await context.close();
+});
+
 test("a buyer who chooses again cannot pay before replacing or confirming the earlier choice", async () => {
   const organizer = await signedIn(node, "organizer");
   const id = await putStandingOnSale(organizer, (await putOnSale(organizer)).venue);

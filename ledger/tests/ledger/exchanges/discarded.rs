@@ -18,7 +18,7 @@ use super::{LATER, Theater, exchange_rules, request, terms_with};
 use crate::fixture::{self, PERFORMANCE};
 
 /// Returns the discarded and the restored ledger, and an order for seats 0 and 1 that both have.
-fn histories() -> (Theater, Theater, OrderId) {
+pub(super) fn histories() -> (Theater, Theater, OrderId) {
     let pay_later = Some(PayLater { days: 7, max_tickets: 5, instructions: "IBAN DE00".to_owned() });
     let terms = terms_with(SalesRules { pay_later, ..exchange_rules() });
     let (mut lost, mut restored) = (Theater::with_terms(terms.clone()), Theater::with_terms(terms));

@@ -4,6 +4,7 @@
 //! times as much.
 
 mod add_ons;
+mod attendees;
 mod discarded;
 mod discounts;
 mod imported;

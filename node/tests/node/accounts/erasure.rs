@@ -182,6 +182,25 @@ async fn erased_people_remain_in_no_table() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn support_erases_an_attendee_who_bought_nothing() {
+    let show = SalesFixture::open().await;
+    let hold = show.hold(&[0, 1]).await;
+    let purchase = json!({
+        "hold_id": hold["id"], "hold_token": hold["token"], "payment": {"method": "card_ok"},
+        "email": "ada@example.com", "attendees": ["Kim erasedattendee", "Kim otherattendee"],
+    });
+    let order = show.post("/v1/bookings", &[("prefer", "wait=30")], &purchase).await.json();
+    assert!(!tables_with(&show, "erasedattendee").is_empty());
+    let support = show.bearer(STRANGER, &[Role::Support]);
+    let request = json!({"email": "kim@example.com", "attendee_name": "KIM Erasedattendee"});
+    let result = show.post("/v1/guest-erasures", &[("authorization", &support)], &request).await.json();
+    assert_eq!(result["orders"], json!([{"order_id": order["id"], "status": "erased", "reason": null}]));
+    wait_until_erased(&show, &["erasedattendee"]).await;
+    assert!(!tables_with(&show, "otherattendee").is_empty());
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn support_erases_an_imported_buyer_who_got_no_email() {
     let (show, _catcher) = start_with_mail().await;
     upload(&show, "", "order,seat,price,status,email\n7,A1,45,paid,importedguest@example.com\n").await;

@@ -98,7 +98,7 @@ async fn check_bookings_and_seats(cluster: &TestCluster, on_sale: &PerformanceOn
     const BOOKINGS: &str = "/v1/accounts/me/bookings";
     let holds = format!("/v1/performances/{}/holds", on_sale.performance);
     let hold = send_ok(cluster, "POST", &holds, json!({"seats": on_sale.seats[..2]})).await;
-    let purchase = json!({"hold_id": hold["id"], "payment": {"method": "card_ok"}});
+    let purchase = json!({"hold_id": hold["id"], "payment": {"method": "card_ok"}, "attendees": ["Ida"]});
     let placed = send_ok(cluster, "POST", "/v1/bookings", purchase).await;
     let is_listed = async {
         while !send_ok(cluster, "GET", BOOKINGS, Value::Null).await["items"][0]["tickets"][0]["code"]
@@ -114,6 +114,7 @@ async fn check_bookings_and_seats(cluster: &TestCluster, on_sale: &PerformanceOn
 
     let expected = send_ok(cluster, "GET", &booking, Value::Null).await;
     assert_eq!(expected["tickets"][0]["status"], "blocked");
+    assert_eq!(expected["tickets"][0]["attendee"], "Ida");
     let statuses = format!("/v1/performances/{}/seats/status", on_sale.performance);
     let at_leader = cluster.send(2, "GET", &statuses, &Value::Null).await;
     assert_eq!(at_leader.status, 200);

@@ -48,6 +48,7 @@ pub(super) async fn correct_buyer(
     assert!(open(&mut theater.guest_browser(), &purchase.link).await.is_err(), "the old link still works");
     purchase.link = first_link(&email.text);
     purchase.buyer = Some(buyer);
+    purchase.remove_attendees();
     for item in &mut purchase.items {
         let old = item.tickets.clone();
         item.load_tickets(theater).await;
@@ -153,6 +154,7 @@ async fn accept_transfer(
     let ticket = &mut purchase.items[item].tickets[0];
     ticket.withhold_codes();
     ticket.holder = Some(friend.email);
+    ticket.attendee = None;
     ticket.is_used = true;
     Ok(())
 }
@@ -420,5 +422,6 @@ pub(super) async fn erase(theater: &Theater, purchase: &mut Purchase, item: usiz
     let search = format!("/organizer/orders?q={}", purchase.buyer().email);
     assert_eq!(texts(&expect_page(&mut theater.staff_browser(), &search).await, "order"), [""; 0]);
     purchase.buyer = None;
+    purchase.remove_attendees();
     Ok(())
 }

@@ -17,6 +17,7 @@ mod sales;
 mod seat_move;
 mod table;
 mod theater;
+mod ticket_policy;
 
 use std::any::Any;
 use std::panic::AssertUnwindSafe;
@@ -115,6 +116,8 @@ async fn act(theater: &Theater, purchase: &mut Purchase, cell: Cell) {
         Action::MovePerformance => changes::move_performance(theater, purchase, item).boxed_local(),
         Action::Scan => changes::scan(theater, purchase, item).boxed_local(),
         Action::AddDate => added_date::add_date(theater, purchase, item).boxed_local(),
+        Action::ChangeName => ticket_policy::change_name(theater, purchase, item).boxed_local(),
+        Action::ForbidTransfers => ticket_policy::forbid_transfers(theater, purchase, item).boxed_local(),
         Action::Erase => changes::erase(theater, purchase, item).boxed_local(),
     };
     match (outcome.await, cell.refusal()) {

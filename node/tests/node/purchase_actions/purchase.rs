@@ -58,6 +58,7 @@ pub(super) struct Ticket {
     pub(super) is_used: bool,
     /// The e-mail address of the person who received the ticket by transfer.
     pub(super) holder: Option<String>,
+    pub(super) attendee: Option<String>,
     /// The ticket's own code, if the buyer may use it. For a gift card that has its full value, the end of its code.
     pub(super) code: Option<String>,
     pub(super) series_code: Option<String>,
@@ -79,6 +80,12 @@ pub(super) struct Money {
 impl Purchase {
     pub(super) fn buyer(&self) -> &Person {
         self.buyer.as_ref().expect("the buyer is not erased")
+    }
+
+    pub(super) fn remove_attendees(&mut self) {
+        for ticket in self.items.iter_mut().flat_map(|item| &mut item.tickets) {
+            ticket.attendee = None;
+        }
     }
 
     pub(super) fn total(&self) -> i64 {
@@ -157,9 +164,13 @@ impl Item {
         theater.seller.get(&format!("bookings/{}", self.order)).await
     }
 
-    /// Replaces the recorded tickets with the stored ones, which must all be valid.
+    /// Replaces the recorded tickets with the stored ones, which must all be valid and keep their attendees.
     pub(super) async fn load_tickets(&mut self, theater: &Theater) {
-        self.tickets = self.stored_tickets(theater, &self.booking(theater).await).await;
+        let stored = self.stored_tickets(theater, &self.booking(theater).await).await;
+        for (recorded, stored) in self.tickets.iter().zip(&stored) {
+            assert_eq!(stored.attendee, recorded.attendee, "the attendee for {}", self.title);
+        }
+        self.tickets = stored;
         assert!(
             self.tickets.iter().all(|ticket| ticket.is_valid && ticket.code.is_some()),
             "{:?}",
@@ -178,6 +189,7 @@ impl Item {
                 is_valid: body["status"] == "valid",
                 is_used: body["used"] == true,
                 holder: text("/holder/email"),
+                attendee: text("/attendee"),
                 code: text("/code"),
                 series_code: text("/series_barcode"),
             };

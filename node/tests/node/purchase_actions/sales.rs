@@ -40,6 +40,11 @@ pub(super) fn best_seats() -> Value {
     json!({"best_available": {"quantity": SEATS}})
 }
 
+/// Returns the name that an online buyer enters for a ticket.
+fn attendee(item: usize, ticket: usize) -> String {
+    format!("Visitor {item}.{ticket}")
+}
+
 /// Returns the barcode that an imported ticket had in the other system.
 pub(super) fn old_barcode(buyer: &Person, ticket: usize) -> String {
     format!("{}-{ticket}", buyer.email.replace(['@', '.'], "-"))
@@ -113,6 +118,13 @@ impl Season {
             Payment::Invoice => purchase.money.due = purchase.total(),
             Payment::GiftCard => purchase.money.card_balance = PAYING_CARD_BALANCE - purchase.total(),
         }
+        for (position, item) in purchase.items.iter().enumerate() {
+            let is_named = matches!(payment, Payment::Online | Payment::GiftCard) && item.day.is_some();
+            let position = if self.package.is_some() { 0 } else { position };
+            for (index, ticket) in item.tickets.iter().enumerate() {
+                assert_eq!(ticket.attendee, is_named.then(|| attendee(position, index)), "{}", item.title);
+            }
+        }
         checks::delivers_purchase(&confirmation, &purchase);
         assert_eq!(confirmation.text.contains("Due date: "), purchase.money.due > 0, "{}", confirmation.text);
         purchase
@@ -177,6 +189,10 @@ impl Season {
         }
         checkout["holds"] =
             holds.iter().map(|hold| json!({"hold_id": hold["id"], "hold_token": hold["token"]})).collect();
+        // A package needs the names only once.
+        for item in 0..if self.package.is_some() { 1 } else { self.performances.len() } {
+            checkout["holds"][item]["attendees"] = json!([attendee(item, 0), attendee(item, 1)]);
+        }
         checkout["name"] = json!(buyer.name);
         checkout["email"] = json!(buyer.email);
         expect_str(&guest.post("purchases", checkout).await["id"]).parse().unwrap()

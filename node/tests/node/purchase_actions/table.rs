@@ -46,9 +46,11 @@ pub(super) enum Action {
     AddDate,
     Swap,
     MoveSeats,
+    ChangeName,
+    ForbidTransfers,
 }
 
-const ACTIONS: [Action; 19] = [
+const ACTIONS: [Action; 21] = [
     Action::Find,
     Action::View,
     Action::Resend,
@@ -68,6 +70,8 @@ const ACTIONS: [Action; 19] = [
     Action::AddDate,
     Action::Swap,
     Action::MoveSeats,
+    Action::ChangeName,
+    Action::ForbidTransfers,
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,6 +116,8 @@ impl Kind {
                 refused: &[
                     (Action::TransferByBuyer, "We cannot show you this ticket"),
                     (Action::TransferByStaff, "cannot be transferred"),
+                    (Action::ChangeName, "cannot be changed online"),
+                    (Action::ForbidTransfers, "unknown-ticket"),
                     (Action::Exchange, "not possible"),
                     (Action::Swap, "not possible"),
                     (Action::RefundRemaining, "no remaining date"),
@@ -192,8 +198,14 @@ pub(super) fn cells() -> Vec<Cell> {
     }
     // These actions treat all items alike.
     cells.retain(|cell| {
-        !matches!(cell.action, Action::CorrectContact | Action::Swap | Action::MoveSeats)
-            || cell.item + 1 == cell.kind.row().items.len().min(2)
+        !matches!(
+            cell.action,
+            Action::CorrectContact
+                | Action::Swap
+                | Action::MoveSeats
+                | Action::ChangeName
+                | Action::ForbidTransfers
+        ) || cell.item + 1 == cell.kind.row().items.len().min(2)
     });
     // Only a series has fixed dates, and it gains one as a whole.
     cells.retain(|cell| cell.action != Action::AddDate || (cell.kind == Kind::Series && cell.item == 0));

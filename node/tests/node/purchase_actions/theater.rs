@@ -9,9 +9,10 @@ use marquee_ledger::audit::audit;
 use marquee_ledger::{EventId, HallId, OfficeId, Order, OrderId, VenueId};
 use marquee_mail::MailCatcher;
 use marquee_node::catalog::{Action, CreatedEntity};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::box_office::{OfficeClient, open_till};
+use crate::catalog::visitor_notes::put_event;
 use crate::fixtures::sales_fixture::{SalesFixture, create_in_catalog, event_facts, seat_map_with_rows};
 use crate::gift_cards::sales::{gift_card, offer};
 use crate::messaging::transactional_email::start_with_mail;
@@ -140,6 +141,15 @@ impl Theater {
         });
         let path = add_performance(&self.show, &fields).await;
         Performance { id: path.trim_start_matches("/performances/").to_owned(), day }
+    }
+
+    /// Replaces the ticket policy of one of the [`PLAYS`]. A gift card has none.
+    pub(super) async fn set_policy(&self, title: &str, policy: Value) {
+        let Some(play) = PLAYS.iter().position(|play| play.title == title) else { return };
+        let event = self.events[play].to_string();
+        let mut fields = self.seller.get(&format!("events/{event}")).await;
+        let fields = json!({"duration_min": fields["duration_min"].take(), "ticket_policy": policy});
+        assert_eq!(put_event(&self.show, &event, fields).await.status, 200);
     }
 
     pub(super) fn order(&self, id: OrderId) -> Order {

@@ -1,5 +1,6 @@
 //! The sale, from the waiting room to the tickets.
 
+mod attendees;
 mod availability;
 pub(crate) mod baskets;
 mod best_seats;

@@ -1,0 +1,73 @@
+//! The names on tickets in exchanges, restores and retention.
+
+use marquee_ledger::attendees::{NameChange, NamingRefusal};
+use marquee_ledger::erasure::{Erasure, ErasureScope};
+use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, OrderId, levels};
+
+use super::discarded::histories;
+use super::{LATER, Theater, request, request_one};
+use crate::fixture::{PERFORMANCE, VENUE};
+
+impl Theater {
+    fn rename(&mut self, order: OrderId, names: &[&str]) -> Result<(), ExtendedRefusal> {
+        let names = (0..).zip(names).map(|(index, name)| (order.ticket(index), (*name).to_owned()));
+        let change = NameChange::new(VENUE, names.collect(), true);
+        self.0.now_ms += 1;
+        self.0.apply_extended(None, &ExtendedCommand::NameTickets(Box::new(change))).map(drop)
+    }
+
+    fn names(&self, order: OrderId) -> Vec<String> {
+        let attendees = self.0.read(|reader| reader.attendees(order)).unwrap();
+        attendees.named().map(|(_index, name)| name.to_owned()).collect()
+    }
+}
+
+#[test]
+fn an_exchange_takes_the_name_that_its_ticket_has_when_it_is_paid() {
+    let mut theater = Theater::new();
+    theater.0.level = levels::NAMED_TICKETS;
+    let old = theater.buy(&[0, 1]);
+    theater.rename(old, &["Ida", "Jo"]).unwrap();
+    let new = theater.start(request_one(old, 1, LATER, 5));
+    theater.rename(old, &["Ida", "Kai"]).unwrap();
+    theater.capture(new);
+    assert_eq!(theater.names(new), ["Kai"]);
+
+    assert_eq!(theater.rename(old, &["Lea", "Max"]), Err(ExtendedRefusal::Naming(NamingRefusal::NotValid)));
+    assert_eq!(theater.names(old), ["Ida", "Kai"]);
+    theater.rename(old, &["Ida", ""]).unwrap();
+    assert_eq!(theater.names(old), ["Ida"]);
+}
+
+#[test]
+fn names_are_adopted_unless_their_buyer_was_erased() {
+    for is_erased in [false, true] {
+        let (mut lost, mut restored, known) = histories();
+        lost.0.level = levels::NAMED_TICKETS;
+        restored.0.level = levels::NAMED_TICKETS;
+        lost.rename(known, &["Ida", "Jo"]).unwrap();
+        let new = lost.exchange(request(known, LATER, &[0, 1]));
+        restored.record_changes_of(&lost);
+        if is_erased {
+            restored.apply(Command::Anonymise { orders: vec![known], account: None, erasure: None }).unwrap();
+        }
+        restored.adopt_change(known).unwrap();
+        let expected: &[&str] = if is_erased { &[] } else { &["Ida", "Jo"] };
+        assert_eq!(restored.names(new), expected);
+    }
+}
+
+#[test]
+fn retention_removes_names_and_returns_for_later_ones() {
+    let mut theater = Theater::new();
+    theater.0.level = levels::NAMED_TICKETS;
+    let order = theater.buy(&[0]);
+    theater.0.now_ms += 400 * 24 * 3_600_000;
+    for name in ["Ida", "Jo"] {
+        theater.rename(order, &[name]).unwrap();
+        assert_eq!(theater.0.read(|reader| reader.retained_orders(PERFORMANCE, 9)).unwrap().len(), 1);
+        let erasure = Some(Erasure { scope: ErasureScope::Expired, invoices_before_ms: 0 });
+        theater.apply(Command::Anonymise { orders: vec![order], account: None, erasure }).unwrap();
+        assert_eq!(theater.names(order), [""; 0]);
+    }
+}
