@@ -93,7 +93,7 @@ impl TestLedger {
         self.with_entry(|entry| entry.apply_extended(key, command).unwrap().result)
     }
 
-    fn with_entry<T>(&mut self, apply: impl FnOnce(&mut LedgerEntry<'_>) -> T) -> T {
+    pub(crate) fn with_entry<T>(&mut self, apply: impl FnOnce(&mut LedgerEntry<'_>) -> T) -> T {
         self.index += 1;
         let mut transaction = self.state.begin_write().unwrap();
         transaction.set_durability(self.durability).unwrap();

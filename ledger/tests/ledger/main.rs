@@ -21,6 +21,7 @@ mod baskets;
 mod booking_numbers;
 mod buyer_corrections;
 mod caches;
+mod capacity;
 mod category_renumbering;
 mod commerce;
 mod comps;

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use marquee_ledger::capacity::{AreaChange, CapacityChange};
 use marquee_ledger::change::{Change, SeatStatus};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, CancellingParty, OrderRequest, PaymentResult, SeatOrArea, Selection,
@@ -10,7 +11,10 @@ use marquee_ledger::command::{
 use marquee_ledger::order::{OrderStatus, RefundId, RefundStatus, TicketStatus};
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::terms::{RefundPolicy, Terms};
-use marquee_ledger::{Command, HoldId, Order, OrderId, Outcome, Refusal, Request, RequestKey, SalesTotals};
+use marquee_ledger::{
+    Command, ExtendedCommand, ExtendedRefusal, HoldId, Order, OrderId, Outcome, Refusal, Request, RequestKey,
+    SalesTotals,
+};
 use proptest::prelude::*;
 use proptest::test_runner::TestCaseError;
 
@@ -27,6 +31,12 @@ const BUYER_NAMES: [&str; 4] = ["ann", "bob", "cid", "dan"];
 /// The cancellation deadline, chosen to fall in the middle of a long run.
 const CANCEL_UNTIL_MS: u64 = START_MS + 4_000_000;
 
+/// A command of a run.
+enum Step {
+    Base(Request),
+    Extended(ExtendedCommand),
+}
+
 /// The ledger, the reference model, and a live view built from change events.
 struct ModelHarness {
     stage: TestLedger,
@@ -37,10 +47,10 @@ struct ModelHarness {
     view_area: u32,
     view_seq: u64,
     next_expiry_ms: u64,
-    /// Every request with its timestamp, for replay.
-    story: Vec<(u64, Request)>,
-    /// The response to each request.
-    answers: Vec<Result<Outcome, Refusal>>,
+    /// Every command with its timestamp, for replay.
+    story: Vec<(u64, Step)>,
+    /// Each keyed request with its response.
+    answers: Vec<(Request, Result<Outcome, Refusal>)>,
 }
 
 impl ModelHarness {
@@ -80,11 +90,27 @@ impl ModelHarness {
         self.stage.now_ms = self.auditor.now_ms;
         let id = self.story.len() as u128;
         let request = Request { key: Some(RequestKey { id, body: id }), command };
-        self.story.push((self.stage.now_ms, request.clone()));
+        self.story.push((self.stage.now_ms, Step::Base(request.clone())));
         let answer = self.stage.apply_entry(std::slice::from_ref(&request)).remove(0);
-        self.answers.push(answer.result.clone());
+        self.answers.push((request, answer.result.clone()));
         self.update_live_view();
         answer.result
+    }
+
+    /// The capacity rules test no feature level, so they apply at the level of this model too.
+    fn set_capacity(&mut self, capacity: Option<u32>, withheld: Option<u32>) -> ExpectedResponse {
+        self.stage.now_ms = self.auditor.now_ms;
+        let change = CapacityChange::new(PERFORMANCE, 1, vec![AreaChange::new(0, capacity, withheld)]);
+        let command = ExtendedCommand::SetCapacity(Box::new(change));
+        let result = self.stage.apply_extended(None, &command);
+        self.story.push((self.stage.now_ms, Step::Extended(command)));
+        self.update_live_view();
+        match result {
+            Ok(_done) => ExpectedResponse::Done,
+            Err(ExtendedRefusal::Base(refusal)) => ExpectedResponse::Refused(refusal.code()),
+            Err(ExtendedRefusal::Capacity(refusal)) => ExpectedResponse::CapacityRefused(refusal),
+            Err(other) => panic!("unexpected refusal {other:?}"),
+        }
     }
 
     /// Applies the last entry's change events to the live view.
@@ -126,13 +152,17 @@ impl ModelHarness {
                 if matches!(act, TestAction::Restart) {
                     self.stage.reopen();
                 }
-                ExpectedResponse::Done
+                if let TestAction::Capacity { capacity, withheld } = act {
+                    self.set_capacity(*capacity, *withheld)
+                } else {
+                    ExpectedResponse::Done
+                }
             }
             Some(command) => {
                 let again = command.clone();
                 let result = self.submit_command(command);
                 // A retry gets the same response and changes nothing.
-                let (_at, request) = self.story.last().unwrap().clone();
+                let request = self.answers.last().unwrap().0.clone();
                 assert_eq!(request.command, again);
                 let repeated = self.stage.apply_entry(&[request]).remove(0);
                 assert_eq!(repeated.result, result);
@@ -147,10 +177,10 @@ impl ModelHarness {
     /// Retries every earlier request for the venue and checks that each gets its original response from the
     /// current owner.
     fn retry_all_requests(&mut self) -> Result<(), TestCaseError> {
-        let told = self.story.iter().zip(&self.answers);
-        let told = told.filter(|((_at, request), _answer)| request.command.partition() == Some(VENUE));
+        let told =
+            self.answers.iter().filter(|(request, _answer)| request.command.partition() == Some(VENUE));
         let (story, first): (Vec<Request>, Vec<_>) =
-            told.map(|((_at, request), answer)| (request.clone(), answer)).unzip();
+            told.map(|(request, answer)| (request.clone(), answer)).unzip();
         let answers = self.stage.apply_entry(&story);
         prop_assert!(self.stage.changes.is_empty());
         for (answer, first) in answers.iter().zip(first) {
@@ -164,6 +194,9 @@ impl ModelHarness {
         let now = self.stage.read(|reader| reader.availability(PERFORMANCE)).unwrap().unwrap();
         prop_assert_eq!(&now.statuses, &seats);
         prop_assert_eq!(now.areas[0], self.auditor.area_capacity_left());
+        let area = self.stage.read(|reader| reader.area_counts(PERFORMANCE)).unwrap()[0];
+        prop_assert_eq!([area.capacity, area.taken(), area.withheld], self.auditor.area_counts());
+        prop_assert!(area.taken() + area.withheld <= area.capacity);
         prop_assert_eq!((&self.view, self.view_area, self.view_seq), (&seats, now.areas[0], now.seq));
         prop_assert_eq!(self.next_expiry_ms, self.auditor.next_expiry_ms());
         for (id, claim) in self.orders.iter().zip(&self.auditor.orders) {
@@ -286,7 +319,7 @@ impl ModelHarness {
             TestAction::CancelOrders { limit } => {
                 Command::CancelOrders { performance: PERFORMANCE, limit: *limit }
             }
-            TestAction::Wait { .. } | TestAction::Restart => return None,
+            TestAction::Capacity { .. } | TestAction::Wait { .. } | TestAction::Restart => return None,
         })
     }
 
@@ -364,7 +397,9 @@ fn arbitrary_action() -> impl Strategy<Value = TestAction> {
     let some_seats = seats;
     prop_oneof![
         6 => (who(), seats(), any::<bool>()).prop_map(|(who, seats, children)| TestAction::Hold { who, seats, children }),
-        3 => (who(), 0u16..5).prop_map(|(who, quantity)| TestAction::Areas { who, quantity }),
+        3 => (prop::option::of(0u32..12), prop::option::of(0u32..6))
+            .prop_map(|(capacity, withheld)| TestAction::Capacity { capacity, withheld }),
+        5 => (who(), 0u16..5).prop_map(|(who, quantity)| TestAction::Areas { who, quantity }),
         8 => (who(), 0usize..5, prop::bool::weighted(0.25), prop::option::weighted(0.3, 0u8..2), prop::bool::weighted(0.2))
             .prop_map(|(who, quantity, accessible, category, children)| {
                 TestAction::Best { who, quantity, accessible, category, children }
@@ -413,11 +448,18 @@ fn run_actions(acts: &[TestAction]) -> Result<ModelHarness, TestCaseError> {
 }
 
 /// Replays the requests on a new ledger, `per_entry` per log entry, optionally with restarts between entries.
-fn replay_requests(story: &[(u64, Request)], per_entry: usize, restarts: bool) -> TestLedger {
+fn replay_requests(story: &[(u64, Step)], per_entry: usize, restarts: bool) -> TestLedger {
     let mut stage = TestLedger::new();
     for (nth, requests) in story.chunks(per_entry).enumerate() {
         stage.now_ms = requests[0].0;
-        stage.apply_entry(&requests.iter().map(|(_at, request)| request.clone()).collect::<Vec<_>>());
+        stage.with_entry(|entry| {
+            for (_at, step) in requests {
+                match step {
+                    Step::Base(request) => drop(entry.apply(request).unwrap()),
+                    Step::Extended(command) => drop(entry.apply_extended(None, command).unwrap()),
+                }
+            }
+        });
         if restarts && nth % 3 == 0 {
             stage.reopen();
         }

@@ -115,6 +115,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-guests", path: ({ performance }) => `/organizer/performances/${performance}/guests` },
   { name: "organizer-waitlist", path: ({ performance }) => `/organizer/performances/${performance}/waitlist` },
   { name: "organizer-documents", path: ({ venue }) => `/organizer/venues/${venue}/documents` },
+  { name: "organizer-capacity", path: async (world) => `/organizer/performances/${await world.standing()}/capacity` },
   { name: "organizer-kills", path: ({ performance }) => `/organizer/performances/${performance}/kills`, ready: "[data-testid=kills][data-ready=true]" },
   { name: "organizer-analytics", path: () => "/organizer/analytics" },
   { name: "organizer-event-analytics", path: ({ event }) => `/organizer/analytics?event=${event}` },

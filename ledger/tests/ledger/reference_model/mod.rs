@@ -10,6 +10,7 @@ mod hall;
 use std::collections::BTreeSet;
 
 pub(crate) use hall::ModelHall;
+use marquee_ledger::capacity::CapacityRefusal;
 use marquee_ledger::change::SeatStatus;
 use marquee_ledger::order::OrderStatus;
 
@@ -111,6 +112,10 @@ pub(crate) enum TestAction {
     Revive {
         seats: BTreeSet<u32>,
     },
+    Capacity {
+        capacity: Option<u32>,
+        withheld: Option<u32>,
+    },
     CallOff,
     CancelOrders {
         limit: u32,
@@ -125,6 +130,7 @@ pub(crate) enum TestAction {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ExpectedResponse {
     Refused(u16),
+    CapacityRefused(CapacityRefusal),
     Done,
     Held { places: Vec<ModelSeat>, total: i64, until_ms: u64 },
     Until(u64),
@@ -195,6 +201,7 @@ pub(crate) struct ReferenceModel {
     pub(crate) holds: Vec<ModelHold>,
     pub(crate) orders: Vec<ModelOrder>,
     killed: BTreeSet<u32>,
+    withheld: u32,
     called_off: bool,
     orders_treated: usize,
 }
@@ -213,7 +220,17 @@ impl ModelOrder {
 impl ReferenceModel {
     pub(crate) fn new(hall: ModelHall, now_ms: u64, cancel_until_ms: u64) -> Self {
         let (holds, orders, killed) = (Vec::new(), Vec::new(), BTreeSet::new());
-        Self { hall, now_ms, cancel_until_ms, holds, orders, killed, called_off: false, orders_treated: 0 }
+        Self {
+            hall,
+            now_ms,
+            cancel_until_ms,
+            holds,
+            orders,
+            killed,
+            withheld: 0,
+            called_off: false,
+            orders_treated: 0,
+        }
     }
 
     /// Derives the status of every seat from the model's holds, orders and kills.
@@ -233,8 +250,33 @@ impl ReferenceModel {
     }
 
     pub(crate) fn area_capacity_left(&self) -> u32 {
-        self.hall.area_capacity
-            - self.taken_seats().filter(|(spot, _status)| *spot == ModelSeat::Area).count() as u32
+        self.hall
+            .area_capacity
+            .checked_sub(self.area_tickets() + self.withheld)
+            .expect("the area is not oversold")
+    }
+
+    /// Returns the area's capacity, its sold and held tickets, and its withheld ones.
+    pub(crate) fn area_counts(&self) -> [u32; 3] {
+        [self.hall.area_capacity, self.area_tickets(), self.withheld]
+    }
+
+    fn area_tickets(&self) -> u32 {
+        self.taken_seats().filter(|(spot, _status)| *spot == ModelSeat::Area).count() as u32
+    }
+
+    fn set_capacity(&mut self, capacity: u32, withheld: u32) -> Result<(), CapacityRefusal> {
+        let taken = self.area_tickets();
+        if capacity == 0 {
+            return Err(CapacityRefusal::OutOfRange);
+        }
+        let max = capacity.checked_sub(taken).ok_or(CapacityRefusal::BelowTaken { area: 0, taken })?;
+        if withheld > max {
+            return Err(CapacityRefusal::TooManyWithheld { area: 0, max });
+        }
+        self.hall.area_capacity = capacity;
+        self.withheld = withheld;
+        Ok(())
     }
 
     /// Returns the earliest expiry of an open hold.
@@ -394,6 +436,14 @@ impl ReferenceModel {
                     self.killed.remove(seat);
                 });
                 Ok(ExpectedResponse::Done)
+            }
+            TestAction::Capacity { capacity, withheld } => {
+                self.check_on_sale()?;
+                let result = self.set_capacity(
+                    capacity.unwrap_or(self.hall.area_capacity),
+                    withheld.unwrap_or(self.withheld),
+                );
+                Ok(result.map_or_else(ExpectedResponse::CapacityRefused, |()| ExpectedResponse::Done))
             }
             TestAction::CallOff => {
                 self.called_off = true;

@@ -429,6 +429,21 @@ async fn a_copy_keeps_killed_seats_off_sale_or_asks_for_confirmation() {
 }
 
 #[tokio::test]
+async fn a_copy_gets_the_capacity_and_the_withheld_tickets() {
+    let cinema = Cinema::open(Settings::default()).await;
+    let show = &cinema.show;
+    expect_redirect(&cinema.add("times[]=19:30").await);
+    let path = format!("/v1/performances/{}/capacity", cinema.added()[0].id);
+    let (bearer, body) = (show.bearer(ORGANIZER, &[Role::Organizer]), json!({"capacity": 80, "withheld": 6}));
+    assert_eq!(show.send("PATCH", &path, &[("authorization", bearer.as_str())], &body).await.status, 200);
+
+    expect_redirect(&cinema.submit(WEEK, REPEAT).await);
+    let copy = show.house.app.selling.area_counts(cinema.added()[1].id).unwrap()[0];
+    assert_eq!([copy.capacity, copy.withheld], [80, 6]);
+    cinema.show.close().await;
+}
+
+#[tokio::test]
 async fn a_copy_without_the_waiting_room_needs_confirmation() {
     let cinema = Cinema::open(Settings::default()).await;
     let show = &cinema.show;

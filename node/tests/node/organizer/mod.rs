@@ -5,6 +5,7 @@ mod analytics;
 mod attendance;
 mod bulk_edit;
 mod calendar;
+mod capacity;
 mod guest_list;
 mod help;
 mod incomplete_index;

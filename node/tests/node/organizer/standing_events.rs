@@ -5,10 +5,10 @@ use marquee_node::accounts::Role;
 use serde_json::json;
 
 use super::sales_rules::submit;
-use super::{expect_redirect, invalid_fields, override_fields, signed_in_browser};
+use super::{element_text, expect_redirect, invalid_fields, override_fields, signed_in_browser};
 use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::fixtures::test_node::TestResponse;
-use crate::web::pages::body_text;
+use crate::web::pages::{body_text, field_value};
 
 const PATH: &str = "/organizer/events/new-standing";
 const NIGHT: [(&str, &str); 3] =
@@ -111,6 +111,18 @@ async fn capacity_changes_for_one_night_and_covers_its_held_tickets() {
     assert_eq!(invalid_fields(&submit(&mut browser, &form, &path, &[("capacity", "3")]).await), ["capacity"]);
     expect_redirect(&submit(&mut browser, &form, &path, &[("capacity", "250")]).await);
     assert_eq!(free(), [246, 80]);
-    assert_eq!(selling.performance_details(first).unwrap().hall.latest_map_version(), 3);
+    let hall = selling.performance_details(first).unwrap().hall;
+    assert_eq!(hall.latest_map_version(), 1, "the hall's default has not changed");
+
+    let path = format!("/organizer/halls/{}/capacity", hall.id);
+    let form = browser.get(&path).await;
+    let kept = submit(&mut browser, &form, &path, &[("capacity", "300")]).await;
+    assert!(element_text(&kept, "capacity-notice").ends_with("Existing performances keep theirs."));
+    let too_low = submit(&mut browser, &form, &path, &[("capacity", "3"), ("apply", "true")]).await;
+    assert_eq!(invalid_fields(&too_low), ["capacity"]);
+    let form = browser.get(&path).await;
+    assert_eq!((field_value(&form, "capacity").as_str(), free()), ("300", [246, 80]));
+    assert_eq!(submit(&mut browser, &form, &path, &[("apply", "true")]).await.status, 200);
+    assert_eq!(free(), [296, 300]);
     show.close().await;
 }
