@@ -21,7 +21,7 @@ const GUIDES: &[(&str, &str)] = &[
     ("/organizer/customers", "organizer#customers-and-marketing-consent"),
     ("/organizer/drafts", "programme#drafts"),
     ("/organizer/events", "guides/first-event"),
-    ("/organizer/events/new-standing", "organizer#general-admission-and-capacity"),
+    ("/organizer/events/new-standing", "guides/club"),
     ("/organizer/events/{id}/bulk-edit", "organizer#edit-several-performances"),
     ("/organizer/events/{id}/messages", "messages#scheduled-messages"),
     ("/organizer/events/{id}/orders", "organizer#find-an-order-and-resend-its-tickets"),
@@ -46,7 +46,7 @@ const GUIDES: &[(&str, &str)] = &[
     ("/organizer/performances/{id}/cancellation", "guides/refunds#cancel-a-performance"),
     ("/organizer/performances/{id}/capacity", "organizer#general-admission-and-capacity"),
     ("/organizer/performances/{id}/comps", "organizer#free-and-complimentary-tickets"),
-    ("/organizer/performances/{id}/guests", "organizer#guest-list"),
+    ("/organizer/performances/{id}/guests", "guides/club#add-the-guest-list"),
     ("/organizer/performances/{id}/kills", "organizer#block-seats"),
     ("/organizer/performances/{id}/orders", "organizer#find-an-order-and-resend-its-tickets"),
     ("/organizer/performances/{id}/reschedule", "organizer#reschedule-or-cancel-a-performance"),
@@ -73,6 +73,12 @@ const GUIDES: &[(&str, &str)] = &[
     ("/organizer/webhooks", "webhooks"),
     ("/support", "support"),
 ];
+/// These lines take precedence if none of the organization's venues has seats.
+const GUIDES_WITHOUT_SEATS: &[(&str, &str)] = &[
+    ("/organizer/events", "guides/club"),
+    ("/organizer/events/{id}/series", "guides/museum"),
+    ("/organizer/packages", "guides/festival#create-the-pass"),
+];
 
 impl PageLayout {
     /// Returns whether this page is part of the manual.
@@ -82,7 +88,10 @@ impl PageLayout {
 
     /// Returns the URL of this page's guide. The manual's own pages lead to its table of contents.
     pub(crate) fn guide_url(&self) -> String {
-        let guides = GUIDES.iter().filter(|(path, _guide)| is_within(self.route_path, path));
+        let has_no_seats = self.navigation.as_ref().is_some_and(|own| own.sells_passes);
+        let overrides = if has_no_seats { GUIDES_WITHOUT_SEATS } else { &[] };
+        // Of two lines for one path, `max_by_key` returns the later.
+        let guides = GUIDES.iter().chain(overrides).filter(|(path, _guide)| is_within(self.route_path, path));
         match guides.max_by_key(|(path, _guide)| path.len()) {
             Some((_path, guide)) if !self.is_manual() => manual::url(guide),
             _ => routes::ORGANIZER_HELP.path.to_owned(),
@@ -100,7 +109,7 @@ mod tests {
 
     #[test]
     fn every_line_has_a_route_and_an_existing_guide() {
-        for (path, guide) in GUIDES {
+        for (path, guide) in GUIDES.iter().chain(GUIDES_WITHOUT_SEATS) {
             assert!(routes::ALL.iter().any(|route| is_within(route.path, path)), "{path} has no route");
             let (name, anchor) = guide.split_once('#').unwrap_or((guide, ""));
             let html = manual::find_page(name).unwrap_or_else(|| panic!("{name} is not served")).render();
