@@ -7,6 +7,7 @@ mod add_ons;
 mod attendees;
 mod discarded;
 mod discounts;
+mod free_orders;
 mod imported;
 mod merge;
 pub(crate) mod prices;

@@ -57,7 +57,7 @@ fn values_after<'p>(page: &'p str, before: &str) -> Vec<&'p str> {
 }
 
 #[tokio::test]
-async fn event_page_has_a_tab_per_day_and_lists_each_performance_once() {
+async fn day_picker_lists_each_performance_once_across_time_zones() {
     let show = SalesFixture::open().await;
     let (venue, hall) = create_distant_venue(&show).await;
     let mut dates = Vec::new();
@@ -65,22 +65,23 @@ async fn event_page_has_a_tab_per_day_and_lists_each_performance_once() {
         dates.push(create_performance(&show, show.event, hall, nth * 12).await.to_string());
     }
     let (mut browser, path) = (Browser::new(&show.house), format!("/events/{}", show.event));
-    let first = browser.get(&format!("{path}?at={venue}")).await;
-    assert_page(&first, 200, "Harbour Lights");
-    assert_eq!(body_text(&first).matches("name=\"day\"").count(), 14);
-    let later = values_after(body_text(&first), "href=\"?cursor=")[0]
-        .replace("&#38;", "&")
-        .replace("#performances", "");
-    let second = browser.get(&format!("{path}?cursor={later}")).await;
-    assert_eq!(
-        [&first, &second].map(|page| values_after(body_text(page), "href=\"/performances/")).concat(),
-        dates
-    );
-    let third_day = browser.get(&format!("{path}?at={venue}&date={}", dates[4])).await;
-    assert_eq!(body_text(&third_day).split(" checked>").next().unwrap().matches("name=\"day\"").count(), 3);
-    assert!(
-        body_text(&browser.get(&path).await).contains(&format!("href=\"/performances/{}", show.performance))
-    );
+    for (filter, others) in [(format!("?at={venue}"), 0), (String::new(), 2)] {
+        let mut next = Some(format!("{path}{filter}"));
+        let mut listed = Vec::new();
+        while let Some(url) = next {
+            let page = browser.get(&url).await;
+            assert_page(&page, 200, "Harbour Lights");
+            listed.extend(
+                values_after(body_text(&page), "href=\"/performances/").into_iter().map(str::to_owned),
+            );
+            let later_tabs = body_text(&page).split_once("aria-current=\"date\"").unwrap().1;
+            let later = values_after(later_tabs.split_once("</nav>").unwrap().0, "href=\"");
+            next = later.first().map(|href| href.replace("&#38;", "&").replace("#performances", ""));
+        }
+        assert_eq!(listed.len(), dates.len() + others);
+        listed.retain(|id| dates.contains(id));
+        assert_eq!(listed, dates);
+    }
     show.close().await;
 }
 

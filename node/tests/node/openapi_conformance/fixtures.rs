@@ -199,6 +199,9 @@ impl ApiFixture {
             "TillPaymentLinkForm" => {
                 json!({"sale": {"tickets": [self.schema_value("SaleForm")], "name": "Eve", "email": "eve@example.com"}})
             }
+            "RepetitionForm" => {
+                json!({"from": "2099-03-01", "until": "2099-03-01", "times": ["10:00"], "shares_hall": true})
+            }
             "CardHoldForm" => json!({"amount": 1000}),
             "PromoCodeForm" => json!({"code": "SPRING", "percent_off": "20"}),
             "AreaPlaces" => json!({"area": self.seats["areas"][0]["id"], "quantity": 1}),
@@ -261,6 +264,7 @@ impl ApiFixture {
     pub(super) fn without_alternatives(&self, of: &str, field: &str, usual: &Value) -> Value {
         let alternatives: &[&str] = match of {
             "Selection" | "HoldForm" | "Purchase" | "CompForm" => &["seats", "best_available", "areas"],
+            "RepetitionForm" => &["times", "interval"],
             "SaleForm" => &["selection", "reservation_id"],
             "TradeForm" => &["sale", "basket"],
             "TillBasketSaleForm" => &["tickets", "packages", "cards"],

@@ -21,6 +21,7 @@ mod sales;
 mod sales_rules;
 mod seat_words;
 mod standing_events;
+mod timed_entry;
 mod venues_and_events;
 mod waiting_room;
 
