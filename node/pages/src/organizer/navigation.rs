@@ -7,6 +7,7 @@ use marquee_http::extract::ORGANIZATION_COOKIE;
 use marquee_http::web::cookies;
 use marquee_services::access::authorize;
 use marquee_services::organizations::storefronts::Shop;
+use marquee_services::selling::has_seats;
 use marquee_services::support::AgentScope;
 use marquee_services::webhooks::use_cases::allowed_destinations;
 use marquee_state::organizations::{
@@ -69,7 +70,7 @@ impl OrganizerNavigation {
         let mut halls =
             catalog.venues_played_by(grant.organization).flat_map(|venue| catalog.halls_of(venue)).peekable();
         let sells_passes =
-            halls.peek().is_some() && halls.all(|hall| hall.maps.iter().all(|map| map.seats == 0));
+            halls.peek().is_some() && halls.all(|hall| !has_seats(hall, hall.latest_map_version()));
         let others = ids.into_iter().filter(|id| *id != grant.organization);
         Self {
             grant: grant.clone(),

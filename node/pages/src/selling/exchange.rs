@@ -296,7 +296,9 @@ impl<'v> ExchangeFlow<'v> {
             picker,
             dates,
             other_events: self.other_events(choices, &shown),
-            has_seats: !selling.seat_map(&shown)?.map.seats.is_empty(),
+            has_seats: selling
+                .performance_details_or_draft(shown.id)
+                .is_some_and(|details| details.has_seats()),
             is_staff: self.by.is_some(),
             is_package: self.order.is_package(),
             package_note_key: pass_key("season-exchange-note", !current.has_seats()),

@@ -415,10 +415,7 @@ fn build_page(
         legend: build_price_legend(texts, &hall, &table),
         price_notice: price_notice_with_limits(texts, &details.performance, &limits, &details.zone, now_ms),
         order_fees: order_fee_notice(texts, &details.performance),
-        tickets: hall
-            .map
-            .seats
-            .is_empty()
+        tickets: (!details.has_seats())
             .then(|| TicketForm::new(page_context, &details, &hall, &table))
             .transpose()?,
         has_areas: !hall.map.areas.is_empty(),

@@ -187,12 +187,10 @@ pub(crate) fn describe_party(
     let hall = app.selling.seat_map(&details.performance)?;
     let category =
         hall.map.categories.iter().find(|category| party.price_category() == Some(category.key.as_str()));
-    let key = if hall.map.seats.is_empty() {
-        "ticket-count"
-    } else if party.may_sit_apart {
-        "waitlist-party-apart"
-    } else {
-        "waitlist-party-together"
+    let key = match (details.has_seats(), party.may_sit_apart) {
+        (false, _) => "ticket-count",
+        (true, true) => "waitlist-party-apart",
+        (true, false) => "waitlist-party-together",
     };
     let mut lines = vec![texts.count(key, u64::from(party.size))];
     lines.extend(category.map(|category| category.name.clone()));

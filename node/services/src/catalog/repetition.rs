@@ -9,6 +9,7 @@ use marquee_state::organizations::{Permission, Resource};
 use super::CatalogWriter;
 use super::scheduling::{NewPerformance, end_ms, find_existing};
 use crate::office::admission_window::AdmissionWindow;
+use crate::selling::has_seats;
 use crate::{Problem, RequestContext};
 
 /// Performances of one event in one hall, with the admission window that they get.
@@ -103,6 +104,6 @@ impl Repetition {
 fn has_no_seats(catalog: &CatalogIndex, new: &NewPerformance) -> bool {
     catalog.hall(new.hall).is_some_and(|hall| {
         let version = new.offer.seat_map_version.unwrap_or_else(|| hall.latest_map_version());
-        hall.map_summary(version).is_some_and(|map| map.seats == 0)
+        !has_seats(hall, version)
     })
 }

@@ -11,7 +11,7 @@ capacity-area = Bereich
 capacity-bulk = Kapazität ändern
 capacity-select-some = Wählen Sie auf der Seite der Veranstaltung mindestens einen geplanten Termin mit freier Platzwahl aus.
 capacity-hall-hint = Die Vorgabe für neue Termine. Bestehende Termine behalten ihre Kapazität.
-capacity-hall-areas = Neue Termine erhalten diese Kapazitäten aus dem Saalplan: { $areas }. Bestehende Termine behalten ihre.
+capacity-hall-areas = Neue Termine erhalten diese Kapazitäten: { $areas }. Bestehende Termine behalten ihre.
 capacity-hall-apply = { $count ->
     [one] Auch auf den kommenden Termin anwenden
    *[other] Auch auf alle { $count } kommenden Termine anwenden

@@ -193,10 +193,10 @@ org-payment-minutes = Mindestzeit zum Bezahlen (Minuten)
 org-note-prices = Preise und Grenzen gelten für alles, was danach verkauft wird. Verkaufte Tickets behalten ihren Preis.
 org-note-refunds = Auch die Stornoregel gilt für spätere Bestellungen: Jede behält die Regel, unter der sie gekauft wurde.
 org-note-times = Es wurden Tickets bestellt. Sehen Sie zuerst, wen ein anderer Beginn betrifft:
-org-seat-map = Saalplan
+org-seat-map = Version des Saals
 org-seat-map-current = Aktueller (Version { $version })
 org-seat-map-latest = Der neueste des Saals (Version { $version })
-org-seat-map-hint = Wird abgelehnt, wenn vergebene Plätze verloren gingen.
+org-seat-map-hint = Wird abgelehnt, wenn verkaufte oder reservierte Tickets verloren gingen.
 
 org-series-new = Wiederholen
 org-series-preview = Vorschau der Termine

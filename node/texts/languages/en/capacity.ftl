@@ -11,7 +11,7 @@ capacity-area = Area
 capacity-bulk = Change capacity
 capacity-select-some = Select at least one scheduled performance with general admission on the event’s page.
 capacity-hall-hint = The default for new performances. Existing performances keep their capacity.
-capacity-hall-areas = New performances get these capacities from the seat map: { $areas }. Existing performances keep theirs.
+capacity-hall-areas = New performances get these capacities: { $areas }. Existing performances keep theirs.
 capacity-hall-apply = { $count ->
     [one] Also apply to the upcoming performance
    *[other] Also apply to all { $count } upcoming performances

@@ -193,10 +193,10 @@ org-payment-minutes = Minimum time to pay (minutes)
 org-note-prices = New prices and limits apply to future sales. Tickets already sold keep their price.
 org-note-refunds = A new cancellation policy applies to future orders only.
 org-note-times = Tickets have been ordered. Before changing the start time, check who is affected:
-org-seat-map = Seat map
+org-seat-map = Hall version
 org-seat-map-current = Current (version { $version })
 org-seat-map-latest = Latest (version { $version })
-org-seat-map-hint = You cannot switch to a version that removes sold or held seats.
+org-seat-map-hint = You cannot switch to a version that has no room for the sold or held tickets.
 
 org-series-new = Repeat
 org-series-preview = Preview dates

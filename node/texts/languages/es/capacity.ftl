@@ -11,7 +11,7 @@ capacity-area = Zona
 capacity-bulk = Cambiar aforo
 capacity-select-some = Seleccione al menos una función programada con entrada general en la página del evento.
 capacity-hall-hint = El valor predeterminado para las funciones nuevas. Las funciones existentes conservan su aforo.
-capacity-hall-areas = Las funciones nuevas reciben estos aforos del plano: { $areas }. Las funciones existentes conservan los suyos.
+capacity-hall-areas = Las funciones nuevas reciben estos aforos: { $areas }. Las funciones existentes conservan los suyos.
 capacity-hall-apply = { $count ->
     [one] Aplicar también a la próxima función
    *[other] Aplicar también a las { $count } próximas funciones

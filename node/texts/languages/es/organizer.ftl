@@ -193,10 +193,10 @@ org-payment-minutes = Minutos para pagar, como mínimo
 org-note-prices = Los precios y límites valen para lo que se venda después. Las entradas vendidas conservan su precio.
 org-note-refunds = La regla de cancelación también vale para pedidos posteriores: cada pedido conserva la suya.
 org-note-times = Ya hay entradas pedidas. Para cambiar la hora, vea antes a quién afecta:
-org-seat-map = Plano
+org-seat-map = Versión de la sala
 org-seat-map-current = Actual (versión { $version })
 org-seat-map-latest = El último de la sala (versión { $version })
-org-seat-map-hint = Se rechaza si se perdieran plazas ocupadas.
+org-seat-map-hint = Se rechaza si se perdieran entradas vendidas o reservadas.
 
 org-series-new = Repetir
 org-series-preview = Vista previa de fechas
