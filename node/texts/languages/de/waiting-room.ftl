@@ -37,6 +37,7 @@ org-room-rate = Einlässe pro Minute
 org-room-rate-hint = Leer lassen, um Besucher so schnell einzulassen, wie der Verkauf sie bedienen kann.
 org-room-account = Konto mit bestätigter E-Mail-Adresse verlangen
 org-room-shared = Weitere Vorstellungen im selben Warteraum
+org-room-closest = Die Liste enthält die Vorstellungen, die dieser am nächsten liegen.
 org-room-taken = Eine der Vorstellungen gehört schon zu einem anderen Warteraum. Entfernen Sie sie zuerst dort.
 org-room-schedule = Warteraum einrichten
 org-room-pause = Einlass anhalten

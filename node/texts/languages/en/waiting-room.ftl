@@ -37,6 +37,7 @@ org-room-rate = Admissions per minute
 org-room-rate-hint = Leave empty to admit visitors as fast as the sale can serve them.
 org-room-account = Require an account with a confirmed e-mail address
 org-room-shared = Other performances that share the room
+org-room-closest = The list has the performances that are closest to this one.
 org-room-taken = One of the performances is already in another waiting room. Remove it from that room first.
 org-room-schedule = Schedule waiting room
 org-room-pause = Pause admissions

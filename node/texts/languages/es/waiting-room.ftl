@@ -37,6 +37,7 @@ org-room-rate = Admisiones por minuto
 org-room-rate-hint = Déjelo vacío para admitir visitantes tan rápido como la venta pueda atenderlos.
 org-room-account = Exigir una cuenta con el correo electrónico confirmado
 org-room-shared = Otras funciones que comparten la sala
+org-room-closest = La lista contiene las funciones más cercanas a esta.
 org-room-taken = Una de las funciones ya está en otra sala de espera. Quítela primero de esa sala.
 org-room-schedule = Programar sala de espera
 org-room-pause = Pausar las admisiones

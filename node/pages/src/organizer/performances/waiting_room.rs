@@ -23,6 +23,9 @@ use crate::selling::waiting_room::STATE_MESSAGES;
 use crate::web::error_pages::ProblemView;
 use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, redirect_to};
 
+/// The number of earlier and of later performances that the form offers for sharing the room.
+const NEIGHBORS_MAX: usize = 50;
+
 #[derive(Template)]
 #[template(path = "organizer/waiting_room.html")]
 struct RoomPage {
@@ -135,6 +138,11 @@ fn parse_settings(fields: &[(String, String)]) -> Result<WaitingRoomForm, Proble
 }
 
 impl RoomPage {
+    /// Returns whether the list may have reached its limit. This performance takes one of the places.
+    const fn may_omit_performances(&self) -> bool {
+        self.others.len() + 1 >= NEIGHBORS_MAX
+    }
+
     /// Shows the values of a rejected form again.
     fn restore_input(&mut self, fields: &[(String, String)]) {
         if let Some(message) = field(fields, "message") {
@@ -193,7 +201,7 @@ impl LiveRoom {
     }
 }
 
-/// Lists the room's other performances, and then the event's upcoming ones at the same venue.
+/// Lists the room's other performances, and then the event's upcoming ones at the same venue that are closest to this one.
 fn other_performances(
     organizer: &OrganizerContext,
     details: &PerformanceDetails,
@@ -204,10 +212,16 @@ fn other_performances(
     let mut ids = shared.clone();
     {
         let catalog = app.replica.catalog_cache().read();
-        let candidates = catalog
-            .run_schedule(own.event, own.venue, organizer.localizer.now_ms()..u64::MAX)
-            .filter(|other| other.status == PerformanceStatus::Scheduled && !shared.contains(&other.id));
-        ids.extend(candidates.map(|other| other.id));
+        let now_ms = organizer.localizer.now_ms();
+        let own_ms = own.schedule.starts_at_ms.max(now_ms);
+        let candidates = |starts_ms| {
+            catalog
+                .run_schedule(own.event, own.venue, starts_ms)
+                .filter(|other| other.status == PerformanceStatus::Scheduled && !shared.contains(&other.id))
+                .map(|other| other.id)
+        };
+        let earlier: Vec<_> = candidates(now_ms..own_ms).rev().take(NEIGHBORS_MAX).collect();
+        ids.extend(earlier.into_iter().rev().chain(candidates(own_ms..u64::MAX).take(NEIGHBORS_MAX)));
     }
     let describe = |id: PerformanceId| {
         let other = app.selling.performance_details_or_draft(id)?;
