@@ -183,8 +183,10 @@ pub(crate) fn counts_after_layout_change(
         let mut count = AreaCount { capacity: area.capacity, held, booked, ..AreaCount::default() };
         let mut previous = before.areas.iter().zip(counts);
         let has_same_name = |(old, _count): &(&Area, &AreaCount)| old.name == area.name;
-        let in_place = previous.clone().nth(index).filter(has_same_name);
-        if let Some((old_area, old)) = in_place.or_else(|| previous.find(has_same_name)) {
+        let in_place = previous.clone().nth(index);
+        let renamed = in_place.filter(|(old, _count)| after.areas.iter().all(|new| new.name != old.name));
+        let same = in_place.filter(has_same_name).or_else(|| previous.find(has_same_name)).or(renamed);
+        if let Some((old_area, old)) = same {
             if old_area.capacity == area.capacity {
                 count.capacity = old.capacity;
                 count.is_overridden = old.is_overridden;

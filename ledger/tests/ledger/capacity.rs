@@ -186,6 +186,20 @@ fn a_new_layout_replaces_the_own_capacity_only_if_it_resizes_the_area() {
 }
 
 #[test]
+fn a_renamed_area_keeps_its_own_capacity() {
+    let mut ledger = open(40);
+    assert!(set(&mut ledger, Some(10), Some(3)));
+    let mut layout = fixture::parse_layout("area:40");
+    layout.areas[0].name = "Dance floor".to_owned();
+    ledger.apply_command(Command::DefineLayout { hall: HALL, version: 2, layout }).unwrap();
+    let terms = Terms { layout_version: 2, ..fixture::default_terms() };
+    ledger
+        .apply_command(Command::AmendPerformance { performance: PERFORMANCE, terms, keeps_kinds: true })
+        .unwrap();
+    assert_eq!(counts(&ledger), [10, 3, 7]);
+}
+
+#[test]
 fn a_recovered_order_takes_withheld_tickets_instead_of_clashing() {
     for path in PATHS {
         let mut lost = open(4);
