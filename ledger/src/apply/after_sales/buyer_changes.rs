@@ -75,6 +75,9 @@ impl LedgerEntry<'_> {
             // A customer who adds an e-mail address stays the same person.
             if is_handed_over && (!order.buyer.email.is_empty() || order.buyer.name != buyer.name) {
                 self.clear_contact(order.id)?;
+            }
+            // Correcting only a mistyped e-mail address must not cost a group its names.
+            if is_handed_over && order.buyer.name != buyer.name {
                 let is_own = |index: usize| order.tickets.get(index).is_some_and(|own| own.gift.is_none());
                 self.remove_names(&order, &|index, _name| is_own(index))?;
             }

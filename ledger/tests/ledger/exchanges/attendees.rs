@@ -1,8 +1,9 @@
 //! The names on tickets in exchanges, restores and retention.
 
 use marquee_ledger::attendees::{NameChange, NamingRefusal};
+use marquee_ledger::command::{BuyerChange, Secret};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
-use marquee_ledger::{Command, ExtendedCommand, ExtendedRefusal, OrderId, levels};
+use marquee_ledger::{AccountId, Command, ExtendedCommand, ExtendedRefusal, OrderId, levels};
 
 use super::discarded::histories;
 use super::{LATER, Theater, request, request_one};
@@ -37,6 +38,25 @@ fn an_exchange_takes_the_name_that_its_ticket_has_when_it_is_paid() {
     assert_eq!(theater.names(old), ["Ida", "Kai"]);
     theater.rename(old, &["Ida", ""]).unwrap();
     assert_eq!(theater.names(old), ["Ida"]);
+}
+
+#[test]
+fn names_survive_a_corrected_email_address_but_not_a_handover() {
+    let mut theater = Theater::new();
+    theater.0.level = levels::NAMED_TICKETS;
+    let order = theater.buy(&[0]);
+    theater.rename(order, &["Ida"]).unwrap();
+    let mut buyer = theater.0.read(|reader| reader.order(order)).unwrap().unwrap().buyer;
+    for (name, email, expected) in
+        [(None, "right@example.com", &["Ida"][..]), (Some("Kai"), "kai@example.com", &[])]
+    {
+        buyer.name = name.map_or(buyer.name, str::to_owned);
+        email.clone_into(&mut buyer.email);
+        let (buyer, by) = (buyer.clone(), Some(AccountId(1)));
+        let change = BuyerChange { order, buyer, secret: Secret(8), reason: String::new(), by };
+        theater.apply(Command::ChangeBuyer(change)).unwrap();
+        assert_eq!(theater.names(order), expected);
+    }
 }
 
 #[test]
