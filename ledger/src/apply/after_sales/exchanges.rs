@@ -226,6 +226,10 @@ impl LedgerEntry<'_> {
                 // Distinguishes the policy from the placeholder. A share of 0 has nothing to round.
                 order.refund_policy.halves_up = false;
             }
+        } else if let Some(policy) = order.free_exchange_policy(&old, self.level) {
+            order.refund_policy = policy;
+            order.cancel_until_ms =
+                self.inventory_mut(order.performance)?.offer.terms.cancel_until_ms(policy);
         } else if !order.is_package() {
             let starts_at_ms = self.inventory_mut(order.performance)?.offer.terms.starts_at_ms;
             restrict_refund_terms(order, &old, starts_at_ms);

@@ -4,7 +4,7 @@ use marquee_ledger::command::CancellingParty;
 use marquee_ledger::terms::Terms;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal, levels};
 
-use super::{Theater, exchange_rules, request, terms_with};
+use super::{LATER, Theater, WEEK_MS, exchange_rules, request, terms_with};
 use crate::fixture::{self, PERFORMANCE, SHOW_START_MS};
 
 const DAY_BEFORE_MS: u64 = SHOW_START_MS - 24 * 3_600_000;
@@ -80,4 +80,12 @@ fn an_exchange_never_gives_paid_tickets_the_late_deadline() {
     assert_eq!(theater.order(paid).cancel_until_ms, DAY_BEFORE_MS);
     let free_again = theater.exchange(request(paid, PERFORMANCE, &[1]));
     assert_eq!(theater.order(free_again).cancel_until_ms, DAY_BEFORE_MS);
+}
+
+#[test]
+fn free_tickets_for_another_performance_get_its_start_as_their_deadline() {
+    let mut theater = open(free_terms());
+    let free = order(&mut theater, &[0]);
+    let moved = theater.exchange(request(free, LATER, &[1]));
+    assert_eq!(theater.order(moved).cancel_until_ms, SHOW_START_MS + WEEK_MS);
 }
