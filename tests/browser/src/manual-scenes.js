@@ -205,7 +205,7 @@ export const SCENES = [
         document.dispatchEvent(new ClipboardEvent("paste", { clipboardData }));
       }, booking.tickets[0].code);
     },
-    shows: ["Welcome", "Dana Demo", "Comes with a guide dog"],
+    shows: ["Welcome", "Check in all", "Dana Demo", "Comes with a guide dog"],
   },
   {
     name: "cancellation", as: "organizer",
