@@ -86,10 +86,10 @@ struct RepetitionBody {
 
 /// Repeat a performance
 ///
-/// Creates up to 5,000 performances with this one's hall and terms. Automatic price lists follow each start. The doors
-/// and the end of sales keep their distance from the start. Nothing is created unless all pass the checks, and existing
-/// performances are skipped, so the request is safe to repeat. An admission window applies to the existing ones too, and
-/// needs the permission to manage the venue's box office.
+/// Creates up to 5,000 performances with this one's hall, terms, capacity and withheld tickets. Automatic price lists
+/// follow each start. The doors and the end of sales keep their distance from the start. Nothing is created unless all
+/// pass the checks, and existing performances are skipped, so the request is safe to repeat. An admission window applies
+/// to the existing ones too, and needs the permission to manage the venue's box office.
 #[utoipa::path(
     operation_id = "repeat_performance",
     post, path = routes::PERFORMANCE_REPETITIONS.path, tag = "organizing", request_body = RepetitionForm,
@@ -105,7 +105,7 @@ async fn repeat_performance(
     Json(form): Json<RepetitionForm>,
 ) -> Result<axum::Json<RepetitionBody>, Problem> {
     let model = find_performance(&app, id)?;
-    let repetition = validate_form(|faults| form.to_repetition(&app, &model, faults))?;
+    let repetition = validate_form(|faults| form.to_repetition(&app, &model, faults))?.with_model(model);
     let writer = CatalogWriter::for_grant(&app.replica, &grant);
     let performance_ids =
         repetition.create(&app.context(&caller), &writer, key.key(), &mut Vec::new()).await?;

@@ -1,14 +1,20 @@
 //! Repeats an event in one hall, for the **Repeat** form and the API.
 
+use std::sync::Arc;
+
+use futures_util::future::join_all;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{PerformanceId, RequestKey};
+use marquee_ledger::capacity::{AreaChange, CapacityChange};
+use marquee_ledger::{ExtendedCommand, PerformanceId, RequestKey};
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::Outcome;
+use marquee_state::catalog::entity::Performance;
 use marquee_state::organizations::{Permission, Resource};
 
 use super::CatalogWriter;
 use super::scheduling::{NewPerformance, end_ms, find_existing};
 use crate::office::admission_window::AdmissionWindow;
+use crate::selling::capacity::{IN_FLIGHT_MAX, read_areas};
 use crate::selling::has_seats;
 use crate::{Problem, RequestContext};
 
@@ -16,6 +22,8 @@ use crate::{Problem, RequestContext};
 pub struct Repetition {
     performances: Vec<NewPerformance>,
     window: AdmissionWindow,
+    /// The performance whose own capacity and withheld tickets the new ones get.
+    model: Option<Arc<Performance>>,
 }
 
 impl Repetition {
@@ -39,7 +47,27 @@ impl Repetition {
                 occupancy.is_shared = true;
             }
         }
-        Self { performances, window }
+        Self { performances, window, model: None }
+    }
+
+    /// Gives the new performances the own capacity and the withheld tickets of `model`.
+    #[must_use]
+    pub fn with_model(self, model: Arc<Performance>) -> Self {
+        Self { model: Some(model), ..self }
+    }
+
+    /// Takes the event's upcoming performance in the hall that was created first as the model, or else its last one.
+    #[must_use]
+    pub fn with_default_model(self, catalog: &CatalogIndex, now_ms: u64) -> Self {
+        let model = self.performances.first().and_then(|new| {
+            let is_in_hall = |known: &&Arc<Performance>| known.hall == new.hall;
+            let upcoming = catalog.upcoming_for_event(new.event, now_ms).filter(is_in_hall);
+            upcoming
+                .min_by_key(|known| known.id)
+                .or_else(|| catalog.performances_of(new.event).filter(is_in_hall).last())
+        });
+        let model = model.cloned();
+        Self { model, ..self }
     }
 
     /// Returns all performances, including those that already exist.
@@ -79,10 +107,56 @@ impl Repetition {
         if let Some(hall) = hall.filter(|_hall| !self.window.is_empty()) {
             context.authorize(Permission::ManageBoxOffice, Resource::Venue(hall.venue))?;
         }
-        writer.create_performances(key, &self.performances, created).await?;
+        let capacity = self.read_model_capacity(context).await?;
+        let result = writer.create_performances(key, &self.performances, created).await;
+        // A repeated call skips the existing performances, so those of an interrupted call get their capacity now.
+        if let Some((version, areas)) = capacity {
+            for batch in created.chunks(IN_FLIGHT_MAX) {
+                let mut writes = Vec::new();
+                for id in batch.iter().filter_map(created_performance) {
+                    let change = CapacityChange::new(id, version, areas.clone());
+                    writes
+                        .push(replica.submit_extended(None, ExtendedCommand::SetCapacity(Box::new(change))));
+                }
+                for answer in join_all(writes).await {
+                    answer?.result?;
+                }
+            }
+        }
+        result?;
         let ids = self.stored_ids(&replica.catalog_cache().read(), created);
         self.window.apply(replica, &ids).await?;
         Ok(ids)
+    }
+
+    /// Returns the seat map version of the new performances with the model's numbers for its areas, or `None` if the
+    /// model has the hall's defaults.
+    async fn read_model_capacity(
+        &self,
+        context: &RequestContext,
+    ) -> Result<Option<(u32, Vec<AreaChange>)>, Problem> {
+        let (Some(model), Some(new)) = (&self.model, self.performances.first()) else { return Ok(None) };
+        let counts = read_areas(context, model).await?;
+        let replica = context.replica();
+        let hall = replica.catalog_cache().read().hall(new.hall).cloned();
+        let Some(hall) = hall.filter(|_hall| !counts.is_empty()) else { return Ok(None) };
+        let version = new.offer.seat_map_version.unwrap_or_else(|| hall.latest_map_version());
+        let Some(map) = replica.seat_map(hall.id, version)? else { return Ok(None) };
+        // A guest in a shared hall must not admit more people than the host does.
+        let owns_hall = context.is_allowed(Permission::EditCatalog, Resource::Hall(hall.id));
+        let mut areas = Vec::new();
+        for (index, target) in (0..=u16::MAX).zip(&map.areas) {
+            let Some((_area, count)) = counts.iter().find(|(area, _count)| area.key == target.key) else {
+                continue;
+            };
+            let is_kept = count.is_overridden && (owns_hall || count.capacity <= target.capacity);
+            let capacity = is_kept.then_some(count.capacity);
+            let withheld = count.withheld_with_comps().min(capacity.unwrap_or(target.capacity));
+            if is_kept || withheld > 0 {
+                areas.push(AreaChange::new(index, capacity, Some(withheld)));
+            }
+        }
+        Ok((!areas.is_empty()).then_some((version, areas)))
     }
 
     /// Returns the ids by start time. Those that have not reached this node's catalog yet come last.
@@ -93,12 +167,14 @@ impl Repetition {
             .filter_map(|new| find_existing(catalog, new.event, new.hall, new.starts_at_ms()));
         let pending = created
             .iter()
-            .filter_map(|outcome| {
-                if let Outcome::Created(entities) = outcome { entities.first()?.performance() } else { None }
-            })
+            .filter_map(created_performance)
             .filter(|id| catalog.performance_or_draft(*id).is_none());
         stored.map(|performance| performance.id).chain(pending).collect()
     }
+}
+
+fn created_performance(outcome: &Outcome) -> Option<PerformanceId> {
+    if let Outcome::Created(entities) = outcome { entities.first()?.performance() } else { None }
 }
 
 fn has_no_seats(catalog: &CatalogIndex, new: &NewPerformance) -> bool {

@@ -51,6 +51,24 @@ impl Museum {
             .await
     }
 
+    /// Gives the first slot a capacity of 3, with 1 withheld ticket.
+    async fn set_capacity(&self) {
+        let path = format!("/v1/performances/{}/capacity", self.first);
+        let saved =
+            send_as_organizer(&self.show, "PATCH", &path, &json!({"capacity": 3, "withheld": 1})).await;
+        assert_eq!(saved.status, 200, "{saved:?}");
+    }
+
+    fn assert_capacity_was_repeated(&self) {
+        let app = &self.show.house.app;
+        let ids: Vec<_> =
+            app.replica.catalog_cache().read().performances_of(self.event).map(|slot| slot.id).collect();
+        for id in ids {
+            let count = app.selling.area_counts(id).unwrap()[0];
+            assert_eq!((count.capacity, count.withheld), (3, 1), "{id}");
+        }
+    }
+
     fn count(&self) -> usize {
         self.show.house.app.replica.catalog_cache().read().performance_count(self.event)
     }
@@ -131,11 +149,13 @@ async fn slots_share_the_hall_only_with_their_own_event_and_get_the_window_once(
         send_as_organizer(&museum.show, "PUT", &venue_rules, &json!({"entries": 2})).await.status,
         204
     );
+    museum.set_capacity().await;
     let week = json!({"until": "2099-03-07", "opens_minutes_before": 15, "closes_minutes_after": 20});
     let ids = performance_ids(&museum.repeat(week.clone()).await);
     assert_eq!((ids.len(), &ids[0]), (18, &museum.first.to_string()));
     assert_eq!(performance_ids(&museum.repeat(week).await), ids);
     assert_eq!(museum.count(), 18);
+    museum.assert_capacity_was_repeated();
     for id in [&ids[0], &ids[17]] {
         let rules = museum.door_rules(id).await;
         let fields = ["opens_minutes_before", "closes_minutes_after", "closes_after_end", "entries"];
@@ -168,6 +188,7 @@ async fn the_form_previews_a_line_per_day_and_can_change_only_the_window() {
         ("first_time", "10:00"),
         ("last_time", "17:30"),
     ];
+    museum.set_capacity().await;
     let backwards = override_fields(&fields, &[("last_time", "09:00")]);
     assert_eq!(invalid_fields(&browser.submit(&form, &path, &backwards).await), ["last_time"]);
 
@@ -179,6 +200,7 @@ async fn the_form_previews_a_line_per_day_and_can_change_only_the_window() {
         &browser.submit(&preview, &path, &override_fields(&fields, &[("create", &create)])).await,
     );
     assert_eq!(museum.count(), 32);
+    museum.assert_capacity_was_repeated();
 
     let window = override_fields(&fields, &[("opens_minutes_before", "10")]);
     let preview = browser.submit(&form, &path, &window).await;

@@ -129,7 +129,11 @@ pub(in crate::organizer) async fn preview_or_create_series(
         return organizer.show_rejected_form(&state, &page(&state));
     };
     let performances = series.to_performances(id, hall.hall.id);
-    let repetition = Repetition::new(&organizer.app.replica.catalog_cache().read(), performances, window);
+    let repetition = {
+        let catalog = organizer.app.replica.catalog_cache().read();
+        Repetition::new(&catalog, performances, window)
+            .with_default_model(&catalog, organizer.localizer.now_ms())
+    };
     let slots = organizer.writer.check_slots(repetition.performances());
     if slots.contains(&SlotStatus::HallInUse) {
         let overlaps = Some(build_overlaps(&organizer, &event, &hall, &repetition, &slots));
