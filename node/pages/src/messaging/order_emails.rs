@@ -178,9 +178,12 @@ impl OrderEmailContext<'_> {
             }
             OrderNotice::Reissued => vec![unless_blocked("letter-reissued-words")],
             OrderNotice::Moved { from_ms } => {
-                let has_unused = order.valid_tickets().any(|(index, _ticket)| !self.scanned.contains(&index));
-                let terms = has_unused.then(|| format_order_refund_terms(texts, order, when, now_ms));
-                moved(from_ms).chain(terms).collect()
+                // Even if all tickets are scanned, staff may undo the scans after this e-mail is sent.
+                let mut terms = format_order_refund_terms(texts, order, when, now_ms);
+                if !self.scanned.is_empty() {
+                    terms = texts.with("letter-moved-unused-terms", "terms", terms);
+                }
+                moved(from_ms).chain([terms]).collect()
             }
             OrderNotice::VenueChanged(change)
             | OrderNotice::Ticket { what: TicketNotice::VenueChanged(change), .. } => {

@@ -55,6 +55,7 @@ async fn scans_of_an_earlier_date_are_undone_only_on_request() {
     postpone_performance(&show).await;
     let email = wait_for_email(&catcher, "ada@example.com", "New time: Harbour Lights").await;
     assert!(email.contains("counts as used") && !email.contains("Your tickets stay valid"), "{email}");
+    assert!(email.contains("For unused tickets:"), "{email}");
     assert_eq!(clerk.scan(scan(0, false)).await, "used");
 
     let mut browser = organizer_browser(&show.house);

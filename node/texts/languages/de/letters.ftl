@@ -72,6 +72,7 @@ letter-moved = Neuer Termin: { $title }
 letter-moved-words = Geplant war { $before }.
 letter-moved-valid = Ihre Tickets bleiben gültig.
 letter-moved-scanned = Tickets, die am Einlass nicht gescannt wurden, bleiben gültig. Ein gescanntes Ticket gilt als benutzt und lässt sich nicht stornieren, solange der Veranstalter den Scan nicht zurücknimmt. Der Link unten zeigt, ob Ihre Tickets benutzt sind.
+letter-moved-unused-terms = Für unbenutzte Tickets gilt: { $terms }
 notification-moved-valid = Unbenutzte Tickets bleiben gültig.
 letter-venue-changed = Änderung am Veranstaltungsort: { $title }
 letter-venue-address = Die Anschrift des Veranstaltungsorts lautet jetzt { $address }.

@@ -73,6 +73,7 @@ letter-moved = New time: { $title }
 letter-moved-words = It was originally scheduled for { $before }.
 letter-moved-valid = Your tickets stay valid.
 letter-moved-scanned = Tickets that have not been scanned at the door stay valid. A scanned ticket counts as used, and cannot be canceled, unless the organizer undoes the scan. The link below shows whether your tickets are used.
+letter-moved-unused-terms = For unused tickets: { $terms }
 notification-moved-valid = Unused tickets stay valid.
 letter-venue-changed = Venue details changed: { $title }
 letter-venue-address = The venue’s address is now { $address }.

@@ -72,6 +72,7 @@ letter-moved = Nueva fecha: { $title }
 letter-moved-words = Estaba previsto para { $before }.
 letter-moved-valid = Sus entradas siguen siendo válidas.
 letter-moved-scanned = Las entradas que no se han escaneado en la puerta siguen siendo válidas. Una entrada escaneada cuenta como usada y no se puede cancelar, salvo que el organizador deshaga el escaneo. El enlace de abajo muestra si sus entradas están usadas.
+letter-moved-unused-terms = Para las entradas sin usar: { $terms }
 notification-moved-valid = Las entradas sin usar siguen siendo válidas.
 letter-venue-changed = Cambios en el recinto: { $title }
 letter-venue-address = La dirección del recinto es ahora { $address }.
