@@ -43,14 +43,16 @@ struct ErasureBody {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct GuestErasureForm {
-    /// The guest's e-mail address.
+    /// The guest's e-mail address. Required unless there is an `attendee_name`.
+    #[serde(default)]
     #[schema(example = "ada@example.com")]
     email: String,
     /// Whether to search the orders of all venues, which also finds those about which no e-mail was sent. They are
     /// always searched once the upgrade from `a98196b` is complete, and if e-mail is disabled.
     #[serde(default)]
     search_all_orders: bool,
-    /// A name to remove from all tickets that have it, whoever bought them. It also matches other people of that name.
+    /// A name to remove from all tickets that have it, whoever bought them, and from guest list entries without an
+    /// e-mail address. It also matches other people of that name.
     #[serde(default)]
     attendee_name: String,
 }

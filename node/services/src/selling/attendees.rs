@@ -37,17 +37,20 @@ impl SalesService {
             .then_some(deadline_ms)
     }
 
-    /// Removes a name from all tickets that have it, in any letter case, and adds their orders to `erasure`.
+    /// Removes a name from all tickets that have it, in any letter case, and erases the comps' guests who have that name
+    /// and no e-mail address. Adds the orders to `erasure`.
     #[compile_once]
     pub(crate) async fn erase_attendee(&self, name: &str, erasure: &mut GuestErasure) -> Result<(), Problem> {
         let selection = OrganizerScope::All.selection(&self.0.replica.catalog_cache().read());
         let filter = OrderFilter::matching(name);
         let mut found = BTreeMap::<OrderId, Vec<(TicketId, String)>>::new();
+        let mut guests = Vec::new();
         let mut cursor = None;
         loop {
             let page = self.list_orders(&selection, &filter, cursor, READ_BATCH_SIZE).await;
             erasure.has_more |= !page.gaps.is_empty();
             found.extend(self.find_attendee(&page.orders, name).await?);
+            guests.extend(page.orders.into_iter().filter(|order| is_name_only_guest(order, name)));
             cursor = page.next;
             if cursor.is_none() {
                 break;
@@ -62,6 +65,14 @@ impl SalesService {
                 .result?;
             if !erasure.erased.contains(&order) {
                 erasure.erased.push(order);
+            }
+        }
+        for order in guests {
+            let obstacle = self.erase(&order, order.buyer_erasure_scope()).await?;
+            erasure.erased.retain(|id| *id != order.id);
+            match obstacle {
+                Some(obstacle) => erasure.deferred.push((order.id, obstacle)),
+                None => erasure.erased.push(order.id),
             }
         }
         Ok(())
@@ -94,4 +105,12 @@ impl SalesService {
         }
         Ok(found)
     }
+}
+
+fn is_name_only_guest(order: &Order, name: &str) -> bool {
+    let buyer = &order.buyer;
+    order.is_comp()
+        && buyer.account.is_none()
+        && buyer.email.is_empty()
+        && buyer.name.to_lowercase() == name.to_lowercase()
 }

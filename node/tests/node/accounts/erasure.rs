@@ -192,7 +192,7 @@ async fn support_erases_an_attendee_who_bought_nothing() {
     let order = show.post("/v1/bookings", &[("prefer", "wait=30")], &purchase).await.json();
     assert!(!tables_with(&show, "erasedattendee").is_empty());
     let support = show.bearer(STRANGER, &[Role::Support]);
-    let request = json!({"email": "kim@example.com", "attendee_name": "KIM Erasedattendee"});
+    let request = json!({"attendee_name": "KIM Erasedattendee"});
     let result = show.post("/v1/guest-erasures", &[("authorization", &support)], &request).await.json();
     assert_eq!(result["orders"], json!([{"order_id": order["id"], "status": "erased", "reason": null}]));
     wait_until_erased(&show, &["erasedattendee"]).await;

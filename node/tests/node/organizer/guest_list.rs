@@ -1,10 +1,11 @@
 //! The guest list, from the pasted lines to the door.
 
+use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use super::{element_text, expect_redirect, invalid_fields, organizer_browser};
 use crate::box_office::{expect_str, open_till};
-use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::sales_fixture::{STRANGER, SalesFixture};
 use crate::messaging::holder_notifications::postpone_performance;
 use crate::messaging::transactional_email::{start_with_mail, wait_for_email};
 use crate::web::pages::body_text;
@@ -53,6 +54,12 @@ async fn pasted_guests_are_previewed_added_once_and_removed() {
         let page = browser.get(&path).await;
         assert!(page.status == 200 && body_text(&page).contains("Ben"), "{path}: {}", body_text(&page));
     }
+
+    let support = show.bearer(STRANGER, &[Role::Support]);
+    let request = json!({"attendee_name": "BEN"});
+    let erased = show.post("/v1/guest-erasures", &[("authorization", &support)], &request).await.json();
+    assert_eq!(erased["orders"], json!([{"order_id": booking, "status": "erased", "reason": null}]));
+    assert!(!organizer.get(&api).await.to_string().contains("\"Ben\""));
     show.close().await;
 }
 

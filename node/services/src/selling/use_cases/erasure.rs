@@ -14,7 +14,7 @@ use marquee_state::partition::Partition;
 use super::access::restrict_member_link;
 use super::waitlist::parse_guest_email;
 use super::{NAME_CHARS_MAX, load_authorized_order, load_authorized_ticket, validate_line};
-use crate::selling::erasure::GuestErasureReport;
+use crate::selling::erasure::{GuestErasure, GuestErasureReport};
 use crate::selling::permissions::{CallerCredentials, OrderRole, TicketRole};
 use crate::{NodeServices, Problem, RequestContext};
 
@@ -80,7 +80,8 @@ pub async fn erase_guest(
     erase_guest_and_attendee(context, email, "", scans_all).await
 }
 
-/// Like [`erase_guest`], and also removes the name `attendee` from all tickets, unless it is empty.
+/// Like [`erase_guest`], and also erases the name `attendee` from all tickets and guest lists, unless it is empty. With
+/// a name, `email` may be empty.
 ///
 /// # Errors
 /// `forbidden` or `invalid`.
@@ -92,9 +93,13 @@ pub async fn erase_guest_and_attendee(
     scans_all: bool,
 ) -> Result<GuestErasureReport, Problem> {
     let by = context.require(Role::Support)?.account;
-    let email = parse_guest_email(Some(email))?;
     let attendee = validate_line(attendee, "/attendee_name", NAME_CHARS_MAX)?;
-    let mut report = context.selling().erase_guest_with_report(&email, scans_all).await?;
+    let mut report = if email.is_empty() && !attendee.is_empty() {
+        GuestErasureReport { erasure: GuestErasure::default(), unavailable_venues: Vec::new() }
+    } else {
+        let email = parse_guest_email(Some(email))?;
+        context.selling().erase_guest_with_report(&email, scans_all).await?
+    };
     if !attendee.is_empty() {
         context.selling().erase_attendee(&attendee, &mut report.erasure).await?;
     }
