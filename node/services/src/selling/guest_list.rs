@@ -85,6 +85,7 @@ pub struct GuestPreview {
     placement: GuestPlacement,
     reason: String,
     checked_until: Option<OrderId>,
+    listed: Vec<ListedGuest>,
 }
 
 impl ListedGuest {
@@ -99,6 +100,21 @@ impl NewGuests {
     /// Reads no more of `lines` than it takes to find that there are too many.
     pub fn new(lines: impl Iterator<Item = GuestLine>, reason: String) -> Self {
         Self { lines: lines.take(MAX_GUESTS + 1).collect(), area: None, section: None, reason }
+    }
+}
+
+impl GuestPreview {
+    /// Takes the [`list`] that the lines were checked against, which saves reading the orders again.
+    ///
+    /// # Errors
+    /// If the caller may not view the performance's orders.
+    pub fn take_list(
+        &mut self,
+        context: &RequestContext,
+        performance: PerformanceId,
+    ) -> Result<Vec<ListedGuest>, Problem> {
+        authorize_performance(context, Permission::ViewOrders, performance)?;
+        Ok(std::mem::take(&mut self.listed))
     }
 }
 
@@ -139,8 +155,7 @@ impl LineStatus {
 #[compile_once]
 pub async fn list(context: &RequestContext, performance: PerformanceId) -> Result<Vec<ListedGuest>, Problem> {
     authorize_performance(context, Permission::ViewOrders, performance)?;
-    let (mut guests, _newest) = load(context, performance).await?;
-    guests.sort_by_cached_key(|guest| guest.order.buyer.name.to_lowercase());
+    let (guests, _newest) = load(context, performance).await?;
     Ok(guests)
 }
 
@@ -191,7 +206,7 @@ pub async fn preview(
             &format!("add at most {MAX_GUEST_TICKETS} tickets at a time"),
         ));
     }
-    Ok(GuestPreview { lines, tickets, available, placement, reason, checked_until })
+    Ok(GuestPreview { lines, tickets, available, placement, reason, checked_until, listed })
 }
 
 /// Books tickets for all new guests of a preview or for none, and returns their orders. Guests with an e-mail address get
@@ -250,8 +265,13 @@ pub async fn remove(
     performance: PerformanceId,
     order: OrderId,
 ) -> Result<(), Problem> {
-    let mut guests = list(context, performance).await?.into_iter();
-    let Some(guest) = guests.find(|guest| guest.order.id == order && !guest.unused.is_empty()) else {
+    authorize_performance(context, Permission::ViewOrders, performance)?;
+    let guest = read_ledger(context.replica(), |ledger| {
+        let found =
+            ledger.order(order)?.filter(|found| found.performance == performance && found.is_on_guest_list());
+        found.map(|found| read_guest(ledger, found)).transpose()
+    })?;
+    let Some(guest) = guest.filter(|guest| !guest.unused.is_empty()) else {
         return Ok(());
     };
     cancel_tickets(context, key, order, ActingAs::Seller, Some(guest.unused), None, StaffChoices::default())
@@ -307,7 +327,7 @@ fn secret_for(secret: Secret, line: &GuestLine) -> Secret {
     Secret(u128::from_be_bytes(bytes))
 }
 
-/// Returns the guests, and the performance's newest order.
+/// Returns the guests in alphabetical order, and the performance's newest order.
 async fn load(
     context: &RequestContext,
     performance: PerformanceId,
@@ -321,20 +341,27 @@ fn read_guests(
     ledger: &Reader<'_>,
     performance: PerformanceId,
 ) -> Result<(Vec<ListedGuest>, Option<OrderId>), FatalError> {
-    let mut guests = Vec::new();
+    let mut guests: Vec<ListedGuest> = Vec::new();
     let mut newest = None;
     loop {
         let orders = ledger.performance_orders(performance, newest, ORDER_BATCH_SIZE)?;
-        let Some(last) = orders.last() else { return Ok((guests, newest)) };
+        let Some(last) = orders.last() else {
+            guests.sort_by_cached_key(|guest| guest.order.buyer.name.to_lowercase());
+            return Ok((guests, newest));
+        };
         newest = Some(last.id);
         for order in orders.into_iter().filter(Order::is_on_guest_list) {
-            let used = ledger.used_tickets(&order)?;
-            let valid = order.valid_ticket_indices();
-            // An order has at most 200 tickets, so an index fits in a `u8`.
-            let unused =
-                valid.iter().filter(|index| !used.contains(index)).map(|index| order.id.ticket(*index as u8));
-            let unused = unused.collect();
-            guests.push(ListedGuest { order, tickets: valid.len(), unused });
+            guests.push(read_guest(ledger, order)?);
         }
     }
+}
+
+fn read_guest(ledger: &Reader<'_>, order: Order) -> Result<ListedGuest, FatalError> {
+    let used = ledger.used_tickets(&order)?;
+    let valid = order.valid_ticket_indices();
+    // An order has at most 200 tickets, so an index fits in a `u8`.
+    let unused =
+        valid.iter().filter(|index| !used.contains(index)).map(|index| order.id.ticket(*index as u8));
+    let unused = unused.collect();
+    Ok(ListedGuest { order, tickets: valid.len(), unused })
 }

@@ -80,7 +80,8 @@ pub(in crate::organizer) async fn show_guest_list(
     Id(id): Id<PerformanceId>,
     Query(query): Query<GuestListQuery>,
 ) -> Result<Response, Problem> {
-    let mut page = build_page(&organizer, id, &FormState::default()).await?;
+    let guests = guest_list::list(&organizer.context(), id).await?;
+    let mut page = build_page(&organizer, id, guests, &FormState::default())?;
     let added = query.added.map(|count| organizer.localizer.count("guests-added", count));
     page.success = added.or_else(|| query.removed.map(|_yes| organizer.localizer.t("guests-removed")));
     organizer.render(&page)
@@ -103,7 +104,7 @@ pub(in crate::organizer) async fn submit_guests(
     let mut new = NewGuests::new(guest_lines::parse(&text), posted.form.get("reason"));
     new.area = place.strip_prefix("area:").map(str::to_owned);
     new.section = place.strip_prefix("section:").map(str::to_owned);
-    let preview = form_state.record_result(guest_list::preview(&context, id, new).await, field_of)?;
+    let mut preview = form_state.record_result(guest_list::preview(&context, id, new).await, field_of)?;
     if let Some(preview) = &preview {
         if preview.lines.iter().any(|(_line, status)| status.is_invalid()) {
             form_state.faulty.add("guests", organizer.localizer.t("guests-fault-lines"));
@@ -118,7 +119,11 @@ pub(in crate::organizer) async fn submit_guests(
             }
         }
     }
-    let mut page = build_page(&organizer, id, &form_state).await?;
+    let guests = match &mut preview {
+        Some(preview) => preview.take_list(&context, id)?,
+        None => guest_list::list(&context, id).await?,
+    };
+    let mut page = build_page(&organizer, id, guests, &form_state)?;
     page.preview = preview.map(|preview| PreviewView::new(&organizer.localizer, preview, &posted.form));
     if form_state.faulty.is_empty() && form_state.problem.is_none() {
         organizer.render(&page)
@@ -137,14 +142,14 @@ pub(in crate::organizer) async fn remove_guest(
     Ok(redirect_to(&format!("/organizer/performances/{id}/guests?removed=yes")))
 }
 
-async fn build_page(
+fn build_page(
     organizer: &OrganizerContext,
     id: PerformanceId,
+    guests: Vec<ListedGuest>,
     form_state: &FormState,
 ) -> Result<GuestListPage, Problem> {
     let localizer = &organizer.localizer;
     let details = organizer.load_performance(id)?;
-    let guests = guest_list::list(&organizer.context(), id).await?;
     let hall = organizer.app.selling.seat_map(&details.performance)?;
     let lines = Field::with_kind("textarea", "guests", localizer.t("guests-lines"));
     let lines = lines.with_hint(localizer.t("guests-lines-hint")).with_max_chars(TEXT_CHARS_MAX);
