@@ -1,5 +1,7 @@
 //! Reads and extends a performance's [guest list](marquee_ledger::guest_list), on the venue's home node.
 
+use std::collections::BTreeMap;
+
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::Secret;
@@ -82,6 +84,8 @@ pub struct GuestPreview {
     pub tickets: u32,
     /// The free and withheld tickets of the area, or the hall's free seats.
     pub available: u32,
+    /// By line number, the tickets of each listed guest whose line asks for another quantity.
+    pub listed_quantities: BTreeMap<usize, usize>,
     placement: GuestPlacement,
     reason: String,
     checked_until: Option<OrderId>,
@@ -180,16 +184,22 @@ pub async fn preview(
     let mut lines = Vec::new();
     let mut added: Vec<Buyer> = Vec::new();
     let mut tickets = 0;
+    let mut listed_quantities = BTreeMap::new();
     for line in new.lines {
         let person = to_person(context, &line);
         let quantity = u32::from(line.quantity.unwrap_or(0));
+        let same = listed.iter().filter(|guest| is_same_guest(&guest.order.buyer, &person));
+        let listed_quantity: usize = same.map(|guest| guest.tickets).sum();
         let status = if !(1..=NAME_CHARS_MAX).contains(&line.name.chars().count()) {
             LineStatus::InvalidName
         } else if !(1..=quantity_max).contains(&quantity) {
             LineStatus::InvalidQuantity
         } else if person.email.is_empty() && !line.email.is_empty() {
             LineStatus::InvalidEmail
-        } else if listed.iter().any(|guest| is_same_guest(&guest.order.buyer, &person)) {
+        } else if listed_quantity > 0 {
+            if listed_quantity != quantity as usize {
+                listed_quantities.insert(line.number, listed_quantity);
+            }
             LineStatus::Listed
         } else if added.iter().any(|earlier| is_same_guest(earlier, &person)) {
             LineStatus::Repeated
@@ -206,7 +216,16 @@ pub async fn preview(
             &format!("add at most {MAX_GUEST_TICKETS} tickets at a time"),
         ));
     }
-    Ok(GuestPreview { lines, tickets, available, placement, reason, checked_until, listed })
+    Ok(GuestPreview {
+        lines,
+        tickets,
+        available,
+        listed_quantities,
+        placement,
+        reason,
+        checked_until,
+        listed,
+    })
 }
 
 /// Books tickets for all new guests of a preview or for none, and returns their orders. Guests with an e-mail address get

@@ -18,6 +18,8 @@ guests-status-repeated = Doppelt, übersprungen
 guests-status-invalid-name = Name fehlt oder ist zu lang
 guests-status-invalid-quantity = Anzahl unklar oder zu hoch
 guests-status-invalid-email = Ungültige E-Mail-Adresse
+guests-listed-with = Schon auf der Liste: { $tickets }
+guests-quantities-kept = Die Anzahl bei Gästen auf der Liste ändert sich nicht. Für weniger Tickets stornieren Sie einige in der Bestellung des Gastes. Für mehr ergänzen Sie eine Zeile mit einem anderen Namen, oder nutzen Sie dieses Formular mit der E-Mail-Adresse des Gastes:
 guests-too-few-tickets = { $count ->
     [0] Es sind keine Tickets mehr übrig. Kürzen Sie die Liste, oder stellen Sie mehr Tickets bereit.
     [one] Es ist nur noch ein Ticket übrig. Kürzen Sie die Liste, oder stellen Sie mehr Tickets bereit.

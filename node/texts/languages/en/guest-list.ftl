@@ -18,6 +18,8 @@ guests-status-repeated = Duplicate, skipped
 guests-status-invalid-name = Name missing or too long
 guests-status-invalid-quantity = Quantity unclear or too high
 guests-status-invalid-email = Invalid e-mail address
+guests-listed-with = Already on the list with { $tickets }
+guests-quantities-kept = The quantities of listed guests do not change. For fewer tickets, cancel some in the guest’s order. For more, add a line with a different name, or use this form with the guest’s e-mail address:
 guests-too-few-tickets = { $count ->
     [0] No tickets are left. Shorten the list, or make more tickets available.
     [one] Only one ticket is left. Shorten the list, or make more tickets available.

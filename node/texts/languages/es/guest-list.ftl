@@ -18,6 +18,8 @@ guests-status-repeated = Duplicado, se omite
 guests-status-invalid-name = Falta el nombre o es muy largo
 guests-status-invalid-quantity = Cantidad dudosa o muy alta
 guests-status-invalid-email = Correo electrónico no válido
+guests-listed-with = Ya está en la lista con { $tickets }
+guests-quantities-kept = Las cantidades de los invitados de la lista no cambian. Para reducirlas, cancele entradas en el pedido del invitado. Para aumentarlas, añada una línea con otro nombre, o use este formulario con el correo electrónico del invitado:
 guests-too-few-tickets = { $count ->
     [0] No quedan entradas. Acorte la lista o habilite más entradas.
     [one] Solo queda una entrada. Acorte la lista o habilite más entradas.

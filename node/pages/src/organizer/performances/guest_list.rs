@@ -48,6 +48,7 @@ struct PreviewView {
     summary: String,
     /// The reason why the guests cannot be added.
     obstacle: Option<String>,
+    has_other_quantities: bool,
     /// The previewed values, which the confirmation submits. Empty if there is nothing to confirm.
     fields: Vec<(&'static str, String)>,
 }
@@ -205,12 +206,10 @@ impl PreviewView {
                     )
                 },
             ),
-            tag: if status == LineStatus::New {
-                "good"
-            } else if status.is_invalid() {
-                "bad"
-            } else {
-                ""
+            tag: match status {
+                LineStatus::New => "good",
+                _ if status.is_invalid() => "bad",
+                _ => "",
             },
         });
         let names = ["guests", "place", "reason"].into_iter().filter(|_name| is_ready);
@@ -222,6 +221,7 @@ impl PreviewView {
                 localizer.count("summary-tickets", preview.tickets.into())
             ),
             obstacle,
+            has_other_quantities: !preview.listed_quantities.is_empty(),
             fields: names.map(|name| (name, form.get(name))).collect(),
         }
     }
