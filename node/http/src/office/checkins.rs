@@ -332,8 +332,12 @@ impl ScanForm {
         self.at.map(|at| u64::try_from(at.as_millisecond()).unwrap_or(0))
     }
 
-    fn claims(&self, app: &App, office: OfficeId) -> Result<Result<TicketClaims, Denial>, Failure> {
-        match (self.own_claims(app, office)?, self.companion_id) {
+    fn claims(
+        &self,
+        app: &App,
+        own: Result<TicketClaims, Denial>,
+    ) -> Result<Result<TicketClaims, Denial>, Failure> {
+        match (own, self.companion_id) {
             (Ok(shown), Some(companion)) => companion_claims(app, shown, companion),
             (claims, _) => Ok(claims),
         }
@@ -353,6 +357,17 @@ impl ScanForm {
         Ok(claims.ok_or_else(|| self.denial_without_ticket()))
     }
 
+    /// Returns whether another node may have issued the scanned code, whose verified claims are `own`, after this ledger's
+    /// last news. The ledger then cannot judge the other tickets of its booking either.
+    fn has_newer_code(&self, app: &App, own: Option<TicketClaims>) -> Result<bool, Failure> {
+        let own = own.filter(|own| {
+            self.code.as_deref().is_some_and(|code| TicketClaims::names_cluster_key(code.trim()))
+                && self.companion_id.is_none_or(|companion| companion.order() == own.ticket.order())
+        });
+        let Some(own) = own else { return Ok(false) };
+        read_ledger(&app.replica, |ledger| door::is_newer_than_ledger(ledger, &own))
+    }
+
     /// Only its order can verify a series barcode. The scan may not name that order's venue, and a restore or a takeover
     /// may have lost the order.
     fn denial_without_ticket(&self) -> Denial {
@@ -364,6 +379,8 @@ impl ScanForm {
 /// A scan whose ticket has been looked up.
 struct ResolvedScan<'f> {
     form: &'f ScanForm,
+    /// The verified claims of the scanned ticket itself. For a companion, they differ from `claims`.
+    own: Option<TicketClaims>,
     claims: Result<TicketClaims, Denial>,
     key: u128,
     gate: String,
@@ -513,9 +530,11 @@ async fn process_scans(
     let request = guest_tokens::new_secret(key).0;
     let mut by_ticket = BTreeMap::<_, Vec<_>>::new();
     for (nth, form) in (0_u128..).zip(forms) {
+        let own = form.own_claims(app, office)?;
         let scan = ResolvedScan {
             form,
-            claims: form.claims(app, office)?,
+            own: own.ok(),
+            claims: form.claims(app, own)?,
             key: form.key.as_ref().map_or(request ^ nth, |key| scan_idempotency_key(&worker.name, key)),
             gate: worker.resolve_gate(form.gate.as_deref())?,
         };
@@ -556,12 +575,14 @@ async fn process_scan(
     scan: ResolvedScan<'_>,
     texts: Texts,
 ) -> Result<CheckinResult, Problem> {
-    let ResolvedScan { form, claims, key, gate } = scan;
-    let claims @ TicketClaims { ticket, performance, serial, .. } = match claims {
+    let ResolvedScan { form, own, claims, key, gate } = scan;
+    let may_be_promoted = may_miss_promotion(app);
+    let TicketClaims { ticket, performance, serial, .. } = match claims {
         Ok(claims) => claims,
         Err(denial) => {
             tracing::info!(%office, gate, ?denial, has_passed = form.at.is_some(), "scan rejected: invalid ticket code");
-            return Ok(CheckinResult::refused(denial, None));
+            let is_inconclusive = may_be_promoted && form.has_newer_code(app, own)?;
+            return Ok(CheckinResult { is_inconclusive, ..CheckinResult::refused(denial, None) });
         }
     };
     let mut shown = ScannedTicket::load(app, ticket, performance, texts)?;
@@ -578,7 +599,6 @@ async fn process_scan(
     let (passed_at_ms, by) = (form.passed_at_ms(), worker.name.clone());
     let scan =
         Scan { key, ticket, performance, serial, gate, is_exit: form.is_exit, passed_at_ms, by, day: None };
-    let may_be_promoted = may_miss_promotion(app);
     let ScanResult { denial, first, count } = match door::submit_scan(&app.replica, scan).await {
         Err(SalesError::Refused(Refusal::UnknownPerformance)) => {
             return Ok(CheckinResult::refused(Denial::Unknown, shown));
@@ -591,10 +611,7 @@ async fn process_scan(
         Some(denial) => ("refused", Some(denial_name(denial))),
     };
     let (first_at, first_gate) = first.map(|first| (format_timestamp(first.at_ms), first.gate)).unzip();
-    let is_inconclusive =
-        form.code.as_deref().is_some_and(|code| TicketClaims::names_cluster_key(code.trim()))
-            && may_be_promoted
-            && read_ledger(&app.replica, |ledger| door::is_newer_than_ledger(ledger, &claims))?;
+    let is_inconclusive = may_be_promoted && form.has_newer_code(app, own)?;
     Ok(CheckinResult {
         result,
         reason,

@@ -240,7 +240,8 @@ async fn offline_box_office_leaves_tickets_sold_after_a_promotion_to_the_scanner
     })
     .await;
     fair.reopen_sales().await;
-    let later = fair.get_order(1, &fair.buy(1, 15).await).await["tickets"][0]["code"].take();
+    let mut ticket = fair.get_order(1, &fair.buy(1, 15).await).await["tickets"][0].take();
+    let later = ticket["code"].take();
     for node in [2, 1] {
         fair.trio.town.stop(node).await;
     }
@@ -252,7 +253,8 @@ async fn offline_box_office_leaves_tickets_sold_after_a_promotion_to_the_scanner
     scanner.refresh().await;
     assert_eq!(clerk.post("checkins", json!({"code": earlier})).await.get("is_inconclusive"), None);
     let passed = json!({"code": later, "key": "1", "at": "2099-01-01T00:00:00Z"});
-    for scan in [json!({"code": later}), passed.clone()] {
+    let companion = json!({"code": later, "companion_id": ticket["id"]});
+    for scan in [json!({"code": later}), companion, passed.clone()] {
         let verdict = clerk.post("checkins", scan).await;
         assert_eq!((&verdict["reason"], &verdict["is_inconclusive"]), (&json!("unknown"), &json!(true)));
     }
