@@ -99,10 +99,14 @@ fn used_and_returned(
 /// Counts the same from all scans, including the invalid tickets that an offline scanner admitted.
 fn used_and_invalid(ledger: &Reader<'_>, performance: PerformanceId) -> Result<u32, FatalError> {
     let mut count = 0;
-    for (ticket, _scans) in ledger.attendances(performance)? {
-        let order = ledger.order(ticket.order())?;
-        let known = order.as_ref().and_then(|order| order.tickets.get(usize::from(ticket.index()?)));
-        count += u32::from(known.is_none_or(|known| known.status != TicketStatus::Valid));
+    // The scans are sorted by ticket id, so those of one order are adjacent.
+    let scans = ledger.attendances(performance)?;
+    for of_order in scans.chunk_by(|one, other| one.0.order() == other.0.order()) {
+        let order = ledger.order(of_order[0].0.order())?;
+        for (ticket, _scans) in of_order {
+            let known = order.as_ref().and_then(|order| order.tickets.get(usize::from(ticket.index()?)));
+            count += u32::from(known.is_none_or(|known| known.status != TicketStatus::Valid));
+        }
     }
     Ok(count)
 }

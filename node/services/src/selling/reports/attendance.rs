@@ -1,4 +1,5 @@
-//! Attendance and no-shows by performance. No orders are read, and the cost follows the number of performances.
+//! Attendance and no-shows by performance. The report uses the ledger's counts, and reads only the orders with a ticket
+//! that was returned after its entry. For a performance with a scan conflict, it reads each scanned order once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
