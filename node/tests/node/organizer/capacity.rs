@@ -65,6 +65,14 @@ async fn every_count_shows_a_performances_own_capacity_and_no_withheld_ticket_as
         "key": "floor", "name": "Floor", "capacity": 13, "default_capacity": 100, "sold": 2, "held": 4, "withheld": 3, "free": 4,
     });
     assert_eq!(read["areas"], json!([expected]));
+
+    let guests = json!({"text": "Crew, 3", "area": area["id"]});
+    let added = call(&show, "POST", &format!("/v1/performances/{id}/guests"), &guests).await;
+    assert!(added.status.is_success(), "{added:?}");
+    let form = browser.get(&path).await;
+    assert!(body_text(&form).contains("name=\"release\""), "{}", body_text(&form));
+    expect_redirect(&submit(&mut browser, &form, &path, &[("release", "true")]).await);
+    assert_eq!(show.house.app.selling.area_counts(id).unwrap()[0].withheld_with_comps(), 0);
     show.close().await;
 }
 

@@ -2,6 +2,7 @@
 
 capacity-withheld = Zurückgehaltene Tickets
 capacity-withheld-hint = Sie sind nicht im Verkauf. Freikarten werden zuerst daraus vergeben und fallen bei einer Stornierung dorthin zurück.
+capacity-release = Stornierte Freikarten künftig in den Verkauf geben
 capacity-own-hint = Gilt nur für diesen Termin. Die Vorgabe des Saals ändert sich nicht.
 capacity-back = Zurück
 capacity-counts = Verkauft: { $sold } · Reserviert: { $held } · Verfügbar: { $free }

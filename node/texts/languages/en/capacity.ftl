@@ -2,6 +2,7 @@
 
 capacity-withheld = Withheld tickets
 capacity-withheld-hint = They are not on sale. Complimentary tickets take them first, and return them if canceled.
+capacity-release = Put complimentary tickets on sale if they are canceled
 capacity-own-hint = For this performance only. The hall’s default does not change.
 capacity-back = Back
 capacity-counts = Sold: { $sold } · Held: { $held } · Available: { $free }

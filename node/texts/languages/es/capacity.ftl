@@ -2,6 +2,7 @@
 
 capacity-withheld = Entradas retenidas
 capacity-withheld-hint = No están a la venta. Las invitaciones las usan primero y las devuelven si se cancelan.
+capacity-release = Poner a la venta las invitaciones que se cancelen
 capacity-own-hint = Solo para esta función. El aforo predeterminado de la sala no cambia.
 capacity-back = Volver
 capacity-counts = Vendidas: { $sold } · Reservadas: { $held } · Disponibles: { $free }

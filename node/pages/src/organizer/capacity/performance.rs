@@ -51,6 +51,8 @@ pub(in crate::organizer) async fn submit_form(
     for (nth, (area, _count)) in areas.iter().enumerate() {
         let capacity = changed_number(&mut state, &AreaEdit::field_name("capacity", nth));
         let withheld = changed_number(&mut state, &AreaEdit::field_name("withheld", nth));
+        let is_released = state.fields.get(&AreaEdit::field_name("release", nth)) == "true";
+        let withheld = withheld.or(is_released.then_some(0));
         edits.push(AreaEdit::new(Some(area.key.clone()), capacity, withheld));
     }
     if state.faulty.is_empty() {
@@ -97,7 +99,15 @@ fn build_page(
         let counts = [("sold", count.booked), ("held", count.held), ("free", count.free())];
         let hint =
             localizer.texts().with_all("capacity-counts", &counts.map(|(name, count)| (name, number(count))));
-        FieldGroup::new(legend, vec![capacity, withheld]).with_hint(hint)
+        let mut fields = vec![capacity, withheld];
+        // The user cannot change the number to 0 if comps have already taken it there.
+        if count.withheld == 0 && count.withheld_with_comps() > 0 {
+            fields.push(Field::checkbox(
+                &AreaEdit::field_name("release", nth),
+                localizer.t("capacity-release"),
+            ));
+        }
+        FieldGroup::new(legend, fields).with_hint(hint)
     });
     let action = format!("/organizer/performances/{}/capacity", details.performance.id);
     let mut form = FormView::new(localizer, action, groups.collect(), state);
