@@ -78,6 +78,15 @@ test("a school is invoiced for another day, and the till returns to the next slo
   const { amount, sold } = await ring(() => press(top(), "Sell"));
   assert.deepEqual([amount, sold.performance_id, sold.places.length], [18_600, slots[2].id, 32]);
   await selling("Jan 20, 2099, 10:00");
+
+  await page.locator(".till-seating > button").click();
+  await top().getByLabel("Date", { exact: true }).fill("2099-03-19");
+  await top().getByTestId("dates").getByRole("button").first().click();
+  await selling("Mar 19");
+  await quantity("Adult").fill("1");
+  await shows(page.getByTestId("basket"), "1 × Adult");
+  await page.locator(".till-basket").getByRole("button", { name: "Clear" }).click();
+  await selling("Jan 20, 2099, 10:00");
 });
 
 test("the unpaid invoice moves to another date", async () => {
