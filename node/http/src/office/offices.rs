@@ -7,7 +7,7 @@ use marquee_ledger::pricing::{PriceList, QuantityLimits, SaleKind, SalesRules};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Currency, OfficeId, PerformanceId, TillId, VenueId};
 use marquee_services::office::clerk_offices::find_clerk_venues;
-use marquee_services::office::{office_level, read_ledger, staff};
+use marquee_services::office::{door, office_level, read_ledger, staff};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::partition::Partition;
 use serde::Serialize;
@@ -90,6 +90,9 @@ struct OfficePerformance {
     starts_at: String,
     /// Null if the event has no duration.
     ends_at: Option<String>,
+    /// The time after which the door rejects tickets. Omitted if admission closes after the performance's end, as by default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    admission_closes_at: Option<String>,
     /// Whether the performance is cancelled.
     is_cancelled: bool,
     #[schema(value_type = String)]
@@ -273,12 +276,15 @@ async fn list_office_performances(
                 amount: list.ticket_price(price.amount, now_ms, SaleKind::Counter),
             })
         });
+        let admission = door::rules(&app.replica, id, Some(performance.id))?;
+        let closes_at_ms = performance.schedule.starts_at_ms.saturating_add(admission.closes_ms_after);
         items.push(OfficePerformance {
             id: performance.id,
             title: crate::api::display_text::title_with_formats(texts, &showing),
             hall: showing.hall.name.clone(),
             starts_at: format_timestamp(performance.schedule.starts_at_ms),
             ends_at: performance.schedule.known_end_ms().map(format_timestamp),
+            admission_closes_at: (!admission.has_default_closing).then(|| format_timestamp(closes_at_ms)),
             is_cancelled: performance.status == PerformanceStatus::Cancelled,
             currency: sale.currency,
             currency_digits: marquee_texts::currency::decimal_places(sale.currency.code()),

@@ -1,6 +1,7 @@
 /** The dates of an office's venue, and instants by that venue's clock. */
 
 import { language, t } from "../texts.js";
+import { DAY_START_HOUR } from "./days.js";
 
 /** @import { Office, Performance } from "./shapes.js" */
 
@@ -8,10 +9,6 @@ import { language, t } from "../texts.js";
 const formats = new Map();
 /** @type {Map<string, Intl.DateTimeFormat>} */
 const nightFormats = new Map();
-/** @type {Map<string, Intl.DateTimeFormat>} */
-const dayFormats = new Map();
-/** The local hour at which the server's program day starts. */
-const DAY_START_HOUR = 6;
 const HALF_DAY_MS = 12 * 3_600_000;
 
 /**
@@ -63,19 +60,6 @@ export function formatStart(office, instant) {
   if (Number(part(startMs, "hour")) >= DAY_START_HOUR) return when(office, instant);
   const night = t("office-late-show", { evening: part(startMs - HALF_DAY_MS, "weekday"), morning: part(startMs, "weekday") });
   return `${when(office, instant)} (${night})`;
-}
-
-/** The venue's calendar day, as `2099-05-01`. @param {Office} office @param {string | number} instant */
-export function dayOf({ venue: { time_zone: timeZone } }, instant) {
-  // Swedish writes dates as ISO 8601 does.
-  const format = dayFormats.get(timeZone) ?? new Intl.DateTimeFormat("sv", { timeZone });
-  dayFormats.set(timeZone, format);
-  return format.format(new Date(instant));
-}
-
-/** Whether two performances are on the same program day. @param {Office} office @param {Performance[]} dates */
-export function isSameDay(office, ...dates) {
-  return new Set(dates.map((date) => dayOf(office, Date.parse(date.starts_at) - DAY_START_HOUR * 3_600_000))).size === 1;
 }
 
 /** @param {Office} office @param {Performance} date */

@@ -19,6 +19,7 @@
  * @property {string} hall
  * @property {string} starts_at
  * @property {?string} ends_at
+ * @property {string} [admission_closes_at]
  * @property {boolean} is_cancelled
  * @property {string} currency
  * @property {{price_category: string, concession: string, concession_name: string, amount: number}[]} prices

@@ -2,8 +2,9 @@
 
 import { Refused } from "../api.js";
 import { make } from "../elements.js";
-import { isSameDay, when } from "../office/dates.js";
-import { nextDate } from "../office/next-date.js";
+import { when } from "../office/dates.js";
+import { isSameDay } from "../office/days.js";
+import { isRunning, nextDate } from "../office/next-date.js";
 import { aside, attempt, button, closeDialogs, explain, faults, mistake, notice } from "../office/forms.js";
 import { t, texts } from "../texts.js";
 import { money } from "../words.js";
@@ -83,12 +84,12 @@ export class Counter {
 
   /** The performance that a customer without other wishes gets now. */
   nextDate() {
-    return nextDate({ now_ms: Date.now() + this.#clockOffsetMs }, this.dates);
+    return nextDate(this.till.office, this.dates, Date.now() + this.#clockOffsetMs);
   }
 
-  /** Whether a performance is on the day of the next one. @param {Performance} date */
+  /** Whether a performance is running or on the day of the next one. @param {Performance} date */
   isCurrentDay(date) {
-    return isSameDay(this.till.office, date, this.nextDate() ?? date);
+    return isRunning(date, Date.now() + this.#clockOffsetMs) || isSameDay(this.till.office, date, this.nextDate() ?? date);
   }
 
   /** Empties the basket for the next customer, who must not get another day by accident. */

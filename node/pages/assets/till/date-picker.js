@@ -1,7 +1,8 @@
 /** The dialog that chooses the performance to sell. */
 
 import { make } from "../elements.js";
-import { dateWords, dayOf } from "../office/dates.js";
+import { dateWords } from "../office/dates.js";
+import { dayOf } from "../office/days.js";
 import { button, dialog, field } from "../office/forms.js";
 import { language, t } from "../texts.js";
 import { matching } from "./matching.js";
