@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use marquee_ledger::office::door::AdmissionRules;
 use marquee_ledger::office::till::LATE_SALE_WINDOW_MS;
 use marquee_ledger::{PerformanceId, Refusal};
-use marquee_services::office::door;
+use marquee_services::office::{admission_window, door};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -151,6 +151,9 @@ async fn put_door_rules(
         has_default_closing: follows_end,
         is_per_day: form.is_per_day,
     };
+    if of.performance_id.is_none() {
+        admission_window::update_slots(&app.replica, id, &rules).await?;
+    }
     door::set_rules(&app.replica, id, of.performance_id, rules).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -3,12 +3,12 @@
 use futures_util::future::try_join_all;
 use marquee_cluster::queries::door_rules::DoorRulesQuery;
 use marquee_cluster::replica::Replica;
-use marquee_ledger::PerformanceId;
 use marquee_ledger::office::door::AdmissionRules;
+use marquee_ledger::{OfficeId, PerformanceId};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::partition::Partition;
 
-use super::door;
+use super::{door, staff};
 use crate::Problem;
 
 /// The longest time between the start and either end of a window, in minutes.
@@ -66,14 +66,7 @@ impl AdmissionWindow {
                 changes.push((*id, changed));
             }
         }
-        for batch in changes.chunks(IN_FLIGHT_MAX) {
-            let mut writes = Vec::new();
-            for (id, rules) in batch {
-                writes.push(door::set_rules(replica, id.office(), Some(*id), rules.clone()));
-            }
-            try_join_all(writes).await?;
-        }
-        Ok(())
+        store(replica, &changes).await
     }
 
     fn overlay(self, mut rules: AdmissionRules) -> AdmissionRules {
@@ -86,4 +79,46 @@ impl AdmissionWindow {
         }
         rules
     }
+}
+
+/// Passes a venue's `new` rules on to its unfinished performances whose rules differ from the venue's only in the
+/// window. They keep their window. Call it before storing the venue's rules, so that a retry finds the remaining ones.
+pub async fn update_slots(replica: &Replica, office: OfficeId, new: &AdmissionRules) -> Result<(), Problem> {
+    let Some(venue) = staff::office_venue(replica, office) else { return Ok(()) };
+    let now_ms = replica.now_ms();
+    let performances: Vec<PerformanceId> = {
+        let catalog = replica.catalog_cache().read();
+        let ids = catalog.unfinished_at_venue(venue.id, now_ms).map(|performance| performance.id);
+        ids.filter(|id| id.office() == office).collect()
+    };
+    let old = door::rules(replica, office, None)?;
+    let mut changes = Vec::new();
+    for id in performances {
+        let own = door::rules(replica, office, Some(id))?;
+        let changed = with_window_of(new, &own);
+        if own != old && own == with_window_of(&old, &own) && own != changed {
+            changes.push((id, changed));
+        }
+    }
+    store(replica, &changes).await
+}
+
+fn with_window_of(rules: &AdmissionRules, window: &AdmissionRules) -> AdmissionRules {
+    AdmissionRules {
+        opens_ms_before: window.opens_ms_before,
+        closes_ms_after: window.closes_ms_after,
+        has_default_closing: window.has_default_closing,
+        ..rules.clone()
+    }
+}
+
+async fn store(replica: &Replica, changes: &[(PerformanceId, AdmissionRules)]) -> Result<(), Problem> {
+    for batch in changes.chunks(IN_FLIGHT_MAX) {
+        let mut writes = Vec::new();
+        for (id, rules) in batch {
+            writes.push(door::set_rules(replica, id.office(), Some(*id), rules.clone()));
+        }
+        try_join_all(writes).await?;
+    }
+    Ok(())
 }
