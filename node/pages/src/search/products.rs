@@ -8,7 +8,7 @@ use marquee_state::catalog::cache::CatalogIndex;
 
 use super::SearchForm;
 use crate::selling::gift_card_shop::{ProductView, card_shop_path, products_on_sale};
-use crate::selling::packages::overview::PackageCard;
+use crate::selling::packages::overview::{PackageCard, VENUES_MAX};
 use crate::web::visit::PageContext;
 
 /// Folded words that find every product of a kind, in any language of the page.
@@ -18,8 +18,8 @@ const GIFT_CARD_WORDS: &str = "gift gifts giftcard giftcards voucher vouchers ce
     gutschein gutscheine geschenk geschenkgutschein geschenkkarte verschenken regalo regalos regalar vale tarjeta tarjetas";
 const PASS_WORDS: &str = "pass passes multi movie cinema mehrfachkarte mehrfachkarten zehnerkarte bono bonos";
 
-/// The marketplace shows the gift cards and passes of this many venues.
-const CARD_VENUES_MAX: usize = 20;
+/// The marketplace looks at no further venues once it has this many packages, or this many gift cards and passes.
+const MATCHES_MAX: usize = 20;
 
 #[derive(Default)]
 pub(super) struct Products {
@@ -77,8 +77,15 @@ impl Products {
                 None => return Self::default(),
             }
         };
-        let mut packages = PackageCard::list(page_context, &form.shop, &venues, None).await;
-        packages.retain(|package| is_match(&package.name, PACKAGE_WORDS));
+        let matches_max = if form.shop.seller().is_some() { usize::MAX } else { MATCHES_MAX };
+        let mut packages = Vec::new();
+        for batch in venues.chunks(VENUES_MAX) {
+            let listed = PackageCard::list(page_context, &form.shop, batch, None).await;
+            packages.extend(listed.into_iter().filter(|package| is_match(&package.name, PACKAGE_WORDS)));
+            if packages.len() >= matches_max {
+                break;
+            }
+        }
 
         let mut gift_cards = Vec::new();
         for id in card_venues {
@@ -94,6 +101,9 @@ impl Products {
                         product: ProductView::new(page_context.texts(), product_id, &product),
                     });
                 }
+            }
+            if gift_cards.len() >= matches_max {
+                break;
             }
         }
         Self { packages, gift_cards }
@@ -118,7 +128,7 @@ fn marketplace_venues(
         });
     }
     let has_cards = |id: &VenueId| catalog.card_products(*id).any(|(_id, product)| product.is_on_sale);
-    let card_venues = venues.iter().copied().filter(has_cards).take(CARD_VENUES_MAX).collect();
+    let card_venues = venues.iter().copied().filter(has_cards).collect();
     venues.retain(|id| catalog.upcoming_at_venue(*id, now_ms).next().is_some());
     (venues, card_venues)
 }

@@ -30,7 +30,7 @@ use crate::web::error_pages::ProblemView;
 use crate::web::visit::{PageContext, PageLayout};
 
 /// A storefront shows the packages of this many venues. Each venue's timetable shows its own.
-const VENUES_MAX: usize = 20;
+pub(crate) const VENUES_MAX: usize = 20;
 
 /// The data of `packages/cards.html`.
 pub(crate) struct PackageCard {
