@@ -20,6 +20,8 @@ const PASS_WORDS: &str = "pass passes multi movie cinema mehrfachkarte mehrfachk
 
 /// The marketplace looks at no further venues once it has this many packages, or this many gift cards and passes.
 const MATCHES_MAX: usize = 20;
+/// The marketplace lists the packages of this many venues at most, because each costs a query to its group.
+const MARKETPLACE_VENUES_MAX: usize = 3 * VENUES_MAX;
 
 #[derive(Default)]
 pub(super) struct Products {
@@ -130,5 +132,6 @@ fn marketplace_venues(
     let has_cards = |id: &VenueId| catalog.card_products(*id).any(|(_id, product)| product.is_on_sale);
     let card_venues = venues.iter().copied().filter(has_cards).collect();
     venues.retain(|id| catalog.upcoming_at_venue(*id, now_ms).next().is_some());
+    venues.truncate(MARKETPLACE_VENUES_MAX);
     (venues, card_venues)
 }
