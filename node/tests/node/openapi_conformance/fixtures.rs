@@ -141,7 +141,8 @@ impl ApiFixture {
             ("id", "venues" | "theaters") => self.venue["id"].clone(),
             ("id", "halls") => self.hall["id"].clone(),
             ("id", "performances")
-                if path.ends_with("holds") || path.contains("seats") || path.ends_with("kills") =>
+                if path.contains("seats")
+                    || ["holds", "kills", "guests"].iter().any(|end| path.ends_with(end)) =>
             {
                 json!(self.show.performance.to_string())
             }
@@ -189,6 +190,7 @@ impl ApiFixture {
             "SeatWish" | "SeatWish/seat" | "SeatWish/id" => seats[2]["id"].clone(),
             "Selection" | "HoldForm" => json!({"seats": [seats[2]["id"]]}),
             "CompForm" => json!({"seats": [seats[5]["id"]], "email": "ada@example.com", "reason": "Press"}),
+            "GuestListForm" => json!({"guests": [self.nth_value("GuestForm", 0)]}),
             "CardProductForm" => gift_card_product(),
             "Basket" => json!({"holds": [self.nth_value("BasketHold", 0)], "payment": {"method": "card_ok"}}),
             "PackageForm" => json!({
@@ -248,6 +250,7 @@ impl ApiFixture {
                 json!(format!("k{nth}"))
             }
             "BasketHold" => json!({"hold_id": format!("hld_01kc{nth:022}")}),
+            "GuestForm" => json!({"name": format!("Guest {nth}")}),
             "AddOnRuleForm" => json!({"key": format!("a{nth}"), "name": "Parking", "amount": 500}),
             "QuestionRuleForm" => json!({"key": format!("q{nth}"), "label": "Any allergies?"}),
             "AreaForm" => json!({
@@ -264,6 +267,7 @@ impl ApiFixture {
     pub(super) fn without_alternatives(&self, of: &str, field: &str, usual: &Value) -> Value {
         let alternatives: &[&str] = match of {
             "Selection" | "HoldForm" | "Purchase" | "CompForm" => &["seats", "best_available", "areas"],
+            "GuestListForm" => &["guests", "text"],
             "RepetitionForm" => &["times", "interval"],
             "SaleForm" => &["selection", "reservation_id"],
             "TradeForm" => &["sale", "basket"],

@@ -98,7 +98,9 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
 
 /// Fields that name something that must exist. A well-formed value may be rejected, but unlike with
 /// `SCHEMA_EXCEPTIONS`, a server error or an accepted malformed value still fails the test.
-const LOOKUP_FIELDS: [&str; 6] = [
+const LOOKUP_FIELDS: [&str; 8] = [
+    "GuestListForm/area",
+    "GuestListForm/section",
     "PerformanceForm/price_list",
     "PerformanceTermsForm/price_list",
     "SharedTermsForm/price_list",
@@ -198,6 +200,8 @@ async fn validation_matches_the_openapi_document() {
             path.ends_with("cancellation"),
             // A payment link takes only some baskets, so their schemas must be tested in a trade or quote.
             path.ends_with("/payment-links"),
+            // Guests take the remaining seats.
+            path.ends_with("/guests"),
         )
     });
     let (mut mistakes, mut excused, mut asked) = (BTreeSet::new(), BTreeSet::new(), 0);
