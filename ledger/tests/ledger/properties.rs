@@ -33,7 +33,7 @@ const CANCEL_UNTIL_MS: u64 = START_MS + 4_000_000;
 
 /// A command of a run.
 enum Step {
-    Base(Request),
+    Base(Box<Request>),
     Extended(ExtendedCommand),
 }
 
@@ -90,7 +90,7 @@ impl ModelHarness {
         self.stage.now_ms = self.auditor.now_ms;
         let id = self.story.len() as u128;
         let request = Request { key: Some(RequestKey { id, body: id }), command };
-        self.story.push((self.stage.now_ms, Step::Base(request.clone())));
+        self.story.push((self.stage.now_ms, Step::Base(Box::new(request.clone()))));
         let answer = self.stage.apply_entry(std::slice::from_ref(&request)).remove(0);
         self.answers.push((request, answer.result.clone()));
         self.update_live_view();

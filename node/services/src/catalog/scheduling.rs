@@ -107,11 +107,11 @@ impl CatalogWriter {
     pub fn check_slots(&self, performances: &[NewPerformance]) -> Vec<SlotStatus> {
         let catalog = self.replica.catalog_cache().read();
         let mut checker = SlotChecker::new(&catalog);
-        let status = |new: &NewPerformance| match checker.claim(new.event, new.hall, new.offer.schedule) {
-            SlotStatus::Free if new.is_timed_slot && new.find_obstacle(&catalog).is_some() => {
-                SlotStatus::HallInUse
-            }
-            status => status,
+        let status = |new: &NewPerformance| {
+            let status = checker.claim(new.event, new.hall, new.offer.schedule);
+            let is_blocked =
+                status == SlotStatus::Free && new.is_timed_slot && new.find_obstacle(&catalog).is_some();
+            if is_blocked { SlotStatus::HallInUse } else { status }
         };
         performances.iter().map(status).collect()
     }

@@ -240,6 +240,7 @@ impl CapacityPlan {
         let zone = context.replica().catalog_cache().read().time_zone(performance.venue);
         let start = format_local_time(performance.schedule.starts_at_ms, &zone).replace('T', " ");
         let when = start.get(.."2027-03-18 19:30".len()).unwrap_or(&start);
+        #[allow(clippy::wildcard_enum_match_arm, reason = "the enum is not exhaustive")]
         let (field, area, detail) = match refusal {
             CapacityRefusal::BelowTaken { area, taken } => {
                 ("capacity", area, format!("must cover the {taken} tickets that are sold or held for {when}"))
