@@ -49,6 +49,8 @@ pub(super) struct ItemView {
     pub(super) place: Option<Place>,
     /// The organizer's reason, which may be empty, if the performance is canceled.
     pub(super) cancellation_reason: Option<String>,
+    /// Whether the buyer might still go to the performance, unaware that it is canceled.
+    pub(super) needs_cancellation_notice: bool,
     /// Set if the performance was rescheduled after the purchase.
     pub(super) moved: Option<RescheduleNotice>,
     pub(super) tickets: Vec<TicketView>,
@@ -173,6 +175,8 @@ impl ItemView {
             fold: context.fold(&tickets),
             place: is_dated.then(|| context.place()),
             cancellation_reason: is_off.then(|| performance.cancelled_because.clone()),
+            needs_cancellation_notice: item.state == ItemState::PerformanceCanceled
+                && now_ms < performance.schedule.ticket_expiry_ms(),
             moved: context
                 .reschedule_notice(can_cancel)?
                 .filter(|_notice| !is_off && !item.state.has_ended()),
