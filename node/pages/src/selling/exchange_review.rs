@@ -49,10 +49,15 @@ pub(crate) struct TicketGroup {
 
 /// Another booking that an exchange links to this one.
 pub(crate) struct ExchangeLink {
+    pub(crate) order: OrderId,
+    /// Whether that booking has the new tickets.
+    is_newer: bool,
     /// A sentence that names the booking.
     pub(crate) text: String,
     /// The credit that moved between the bookings.
     pub(crate) credit: SummaryRow,
+    /// Whether the credit is more than zero.
+    pub(crate) has_credit: bool,
     /// `None` if the visitor cannot open the booking.
     pub(crate) href: Option<String>,
     pub(crate) label: String,
@@ -94,10 +99,10 @@ impl ExchangeReview {
         let ended = purchase.add_ons_ended_by(hold);
         let value = replacement.credit + replacement.refund + replacement.fee
             - ended.iter().map(|(_name, amount)| amount).sum::<i64>();
-        let mut rows = vec![
-            row("exchange-new-total", money(hold.total())),
-            row("exchange-credit", format!("−{}", money(value))),
-        ];
+        let mut rows = vec![row("exchange-new-total", money(hold.total()))];
+        if value != 0 {
+            rows.push(row("exchange-credit", format!("−{}", money(value))));
+        }
         rows.extend(ended.iter().map(|(name, amount)| SummaryRow {
             label: texts.with("exchange-add-on-ends", "name", name),
             amount: format!("−{}", money(*amount)),
@@ -180,6 +185,9 @@ impl ExchangeLink {
             };
             let number = BookingNumber::from(id).to_string();
             Self {
+                order: id,
+                is_newer,
+                has_credit: credit > 0,
                 text: texts.with(text, "number", &number),
                 credit: SummaryRow {
                     label: texts.with(moved, "number", &number),
@@ -190,6 +198,18 @@ impl ExchangeLink {
             }
         };
         older.into_iter().chain(newer).map(link).collect()
+    }
+
+    /// Names the other tickets as `item` instead of by booking number, for a page that shows both sides as one booking.
+    pub(crate) fn refer_to_item(&mut self, texts: Texts, item: &str) {
+        let [text, credit] = if self.is_newer {
+            ["exchange-item-for", "exchange-item-credit"]
+        } else {
+            ["exchange-item-from", "exchange-paid-by-credit"]
+        };
+        self.text = texts.with(text, "item", item);
+        self.credit.label = texts.t(credit).into_owned();
+        self.label = texts.t("exchange-item-show").into_owned();
     }
 }
 

@@ -60,7 +60,8 @@ async fn a_guest_pays_the_difference_through_the_link_that_an_organizer_creates(
     let replaced = guest.follow(&opened).await;
     assert_page(&replaced, 200, "Your tickets");
     assert!(body_text(&replaced).contains("data-state=\"exchanged\""));
-    assert!(body_text(&replaced).contains("Paid with credit from booking"));
+    assert!(body_text(&replaced).contains("These tickets replace your tickets for"));
+    assert!(body_text(&replaced).contains("Paid with exchanged tickets: "));
     let order = staff.get(&format!("/organizer/orders/{id}")).await;
     assert!(body_text(&order).contains("data-status=\"exchanged\""));
     assert!(!body_text(&order).contains("data-status=\"cancelled\""));

@@ -200,9 +200,7 @@ impl ItemView {
             exchange_deadline: (can_exchange && item.kind.is_in_package())
                 .then(|| context.time(order.cancel_until_ms).text),
             policy: has_tickets.then(|| context.refund_terms()),
-            // The first link of a seat move would lead to the item that it hides.
-            exchanges: ExchangeLink::list(page_context, order, |id| context.exchange_link(id))
-                .split_off(usize::from(order.is_seat_move())),
+            exchanges: context.exchanges(),
             is_seat_move: order.is_seat_move(),
             is_moved_away: order.exchanged_ticket_count() == order.tickets.len()
                 && order.successors().iter().all(|later| {
@@ -275,6 +273,19 @@ impl ItemContext<'_> {
             map_link: directions_url(&details.venue.facts),
             doors: format_door_time(self.page_context.texts(), details).filter(|_doors| !is_off),
         }
+    }
+
+    fn exchanges(&self) -> Vec<ExchangeLink> {
+        let order = &self.item.order;
+        // The first link of a seat move would lead to the item that it hides.
+        let mut links = ExchangeLink::list(self.page_context, order, |id| self.exchange_link(id))
+            .split_off(usize::from(order.is_seat_move()));
+        for link in &mut links {
+            if let Some(other) = self.purchase.details.item(link.order) {
+                link.refer_to_item(self.page_context.texts(), &other.label());
+            }
+        }
+        links
     }
 
     /// Returns the link to the other side of an exchange. Signing in may open one that is not on the page.
