@@ -82,9 +82,14 @@ impl MessageComposer {
         for item in &purchase.items {
             let hall = self.0.selling.seat_map(&item.performance.performance)?;
             let title = &item.performance.event.facts.title;
+            let is_title_repeated = purchase.items.iter().any(|other| {
+                other.order.performance != item.order.performance
+                    && other.performance.event.facts.title == *title
+            });
+            let name = if is_title_repeated { format_item(texts, item) } else { title.clone() };
             for mut row in ticket_rows(texts, item, &hall) {
                 if purchase.items.len() > 1 && item.date.is_some() {
-                    row.label = format!("{title}: {}", row.label);
+                    row.label = format!("{name}: {}", row.label);
                 }
                 rows.push(row);
             }
