@@ -53,7 +53,8 @@ impl EmailDates {
         let has_one_hall = dated.iter().all(|item| distinct_hall_name(&item.performance) == hall);
         let venue = format_venue(details);
         dates.footer.push(if has_one_hall && !hall.is_empty() { format!("{hall}, {venue}") } else { venue });
-        if purpose == DatesPurpose::Visit {
+        // Without a street, the line would repeat the city.
+        if purpose == DatesPurpose::Visit && !details.venue.facts.address.is_empty() {
             dates.footer.push(format_street_address(&details.venue.facts));
         }
         let shared_seats = usual_seats(&dated).filter(|_seats| purpose != DatesPurpose::Cancellation);
