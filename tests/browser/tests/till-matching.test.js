@@ -25,6 +25,13 @@ test("a day is understood in each language's forms", () => {
   assert.deepEqual(["en", "de", "es"].map((language) => find("1/4", language)), [[0], [4], [4]]);
 });
 
+test("a time is understood in 24-hour and am/pm notation", () => {
+  for (const query of ["1/5 20:00", "1/5 8pm", "1/5 8:00", "8:00 p.m. jan 5", "dune 8 PM"]) assert.deepEqual(find(query), [1], query);
+  for (const query of ["1/5 8am", "1/5 21:00", "10:30pm"]) assert.deepEqual(find(query), [], query);
+  const german = ["00:00", "12:00", "15:00"].map((time) => ({ text: `Dune · Di., 5. Jan. 2027, ${time} · Saal 1`, day: "2027-01-05" }));
+  assert.deepEqual(["12am", "12pm", "5.1. 3pm"].flatMap((query) => matching(german, query, (date) => date, "de")), german);
+});
+
 test("a day without a performance finds nothing", () => {
   for (const query of ["Jan 2", "Jan 8", "3/19", "3/18/2028", "dune jan 20", "31.2.", "27", "("]) assert.deepEqual(find(query), [], query);
 });

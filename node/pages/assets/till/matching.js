@@ -6,6 +6,7 @@ const MONTHS = Array.from({ length: 12 }, (_, month) => ["en", "de", "es"].map((
 /**
  * Returns the items of the day that the query names, or those that contain it as a phrase, so that "Screen 2" finds no other
  * hall. If there are none, it returns those that contain every word, in any order. A number matches only a whole number.
+ * A time such as "15:00" or "3pm" matches in either notation.
  * @template Item
  * @param {Item[]} items
  * @param {string} query
@@ -16,6 +17,12 @@ const MONTHS = Array.from({ length: 12 }, (_, month) => ["en", "de", "es"].map((
 export function matching(items, query, describe, language) {
   const phrase = fold(query);
   if (!phrase) return items;
+  const [time] = readTimes(phrase);
+  if (time) {
+    // "3:00" also finds "3:00 PM".
+    const hasTime = (/** @type {Item} */ item) => readTimes(fold(describe(item).text)).some((start) => start.minutes === time.minutes || start.text === `${time.text} pm`);
+    return matching(items.filter(hasTime), phrase.replace(time.text, " "), describe, language);
+  }
   const typed = readDay(phrase, language);
   const words = (typed?.rest ?? phrase).split(" ").filter(Boolean);
   const described = items.map((item) => ({ item, ...describe(item) }));
@@ -46,6 +53,14 @@ function readDay(phrase, language) {
     const ending = [year, ...[number, day].map((part) => String(part).padStart(2, "0"))].join("-");
     if (number >= 1 && number <= 12) return { ending, rest: phrase.replace(match[0], " ") };
   }
+}
+
+/** @param {string} phrase @returns {{text: string, minutes: number}[]} each time of day, in minutes since midnight */
+function readTimes(phrase) {
+  return [...phrase.matchAll(/\b(\d\d?)(?::(\d\d)|(?= ?[ap]\.? ?m\b))(?: ?([ap])\.? ?m\.?)?(?= |$)/g)].map(([text, hour, minute = "0", half]) => ({
+    text,
+    minutes: (half ? (Number(hour) % 12) + (half === "p" ? 12 : 0) : Number(hour)) * 60 + Number(minute),
+  }));
 }
 
 /** @param {string} word @returns {number} from 1, or 0 if the word is no month */
