@@ -129,6 +129,28 @@ impl Repetition {
         Ok(ids)
     }
 
+    /// Returns the name of each general admission area, with the capacity that the new performances get.
+    ///
+    /// # Errors
+    /// If the venue's leader does not respond.
+    #[compile_once]
+    pub async fn capacities(&self, context: &RequestContext) -> Result<Vec<(String, u32)>, Problem> {
+        let Some(new) = self.performances.first() else { return Ok(Vec::new()) };
+        let copied = self.read_model_capacity(context).await?;
+        let changes = copied.map(|(_version, changes)| changes).unwrap_or_default();
+        let replica = context.replica();
+        let hall = replica.catalog_cache().read().hall(new.hall).cloned();
+        let Some(hall) = hall else { return Ok(Vec::new()) };
+        let version = new.offer.seat_map_version.unwrap_or_else(|| hall.latest_map_version());
+        let Some(map) = replica.seat_map(hall.id, version)? else { return Ok(Vec::new()) };
+        let mut capacities = Vec::new();
+        for (index, area) in (0..=u16::MAX).zip(&map.areas) {
+            let own = changes.iter().find(|change| change.area == index).and_then(|change| change.capacity);
+            capacities.push((area.name.clone(), own.unwrap_or(area.capacity)));
+        }
+        Ok(capacities)
+    }
+
     /// Returns the seat map version of the new performances with the model's numbers for its areas, or `None` if the
     /// model has the hall's defaults.
     async fn read_model_capacity(

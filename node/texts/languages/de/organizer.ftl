@@ -222,6 +222,7 @@ org-series-overlap-advice = { $count ->
    *[other] Jeder Termin belegt den Saal { $count } Minuten lang.
 } Wählen Sie andere Uhrzeiten, verkürzen Sie die Dauer der Veranstaltung, oder lassen Sie die Termine den Saal teilen.
 org-series-shared = Diese Termine teilen sich den Saal. Jeder verkauft die volle Kapazität.
+org-series-capacity = Kapazität jedes neuen Termins: { $capacity }
 org-series-nothing = Es wird kein Termin angelegt
 org-series-existing = { $count ->
     [one] Ein Termin besteht bereits und bleibt unverändert.

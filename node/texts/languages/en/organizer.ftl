@@ -222,6 +222,7 @@ org-series-overlap-advice = { $count ->
    *[other] Each performance uses the hall for { $count } minutes.
 } Choose other times, shorten the event’s duration, or let the performances share the hall.
 org-series-shared = These performances share the hall. Each one sells its full capacity.
+org-series-capacity = Capacity of each new performance: { $capacity }
 org-series-nothing = No performance will be created
 org-series-existing = { $count ->
     [one] One performance already exists and stays unchanged.

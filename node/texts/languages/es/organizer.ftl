@@ -222,6 +222,7 @@ org-series-overlap-advice = { $count ->
    *[other] Cada función ocupa la sala durante { $count } minutos.
 } Elija otras horas, acorte la duración del evento o permita que las funciones compartan la sala.
 org-series-shared = Estas funciones comparten la sala. Cada una vende todo el aforo.
+org-series-capacity = Aforo de cada función nueva: { $capacity }
 org-series-nothing = No se creará ninguna función
 org-series-existing = { $count ->
     [one] Una función ya existe y no cambia.

@@ -144,8 +144,16 @@ pub(in crate::organizer) async fn preview_or_create_series(
         if state.record_result(checked, field_for_pointer)?.is_none() {
             return organizer.show_rejected_form(&state, &page(&state));
         }
-        let preview =
-            SeriesPreview::new(&organizer.localizer, &hall, &state.fields, &series, &repetition, &slots);
+        let capacities = repetition.capacities(&organizer.context()).await?;
+        let preview = SeriesPreview::new(
+            &organizer.localizer,
+            &hall,
+            &state.fields,
+            &series,
+            &repetition,
+            &slots,
+            &capacities,
+        );
         return organizer.render(&SeriesPage { preview: Some(preview), ..page(&state) });
     };
     let mut created = Vec::new();

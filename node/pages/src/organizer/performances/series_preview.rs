@@ -17,6 +17,8 @@ const LINES_PER_DAY_MAX: usize = 4;
 pub(super) struct SeriesPreview {
     pub(super) count: String,
     pub(super) hall: String,
+    /// `None` if there is no new performance or no general admission area.
+    pub(super) capacity: Option<String>,
     /// The value of the button, or `None` if it would change nothing.
     pub(super) create: Option<String>,
     /// The buyer's prices under each price list that applies.
@@ -52,6 +54,7 @@ impl SeriesPreview {
         series: &Series,
         repetition: &Repetition,
         slots: &[SlotStatus],
+        capacities: &[(String, u32)],
     ) -> Self {
         let new = series.with_status(slots, SlotStatus::Free).into_iter().map(|(schedule, variant)| Start {
             at_ms: schedule.starts_at_ms,
@@ -81,6 +84,8 @@ impl SeriesPreview {
                 localizer.count("org-series-count", new.len() as u64)
             },
             hall: format!("{} · {}", hall.hall.name, hall.venue.facts.name),
+            capacity: (!new.is_empty() && !capacities.is_empty())
+                .then(|| describe_capacities(localizer, capacities)),
             create: (!new.is_empty() || !window.is_empty())
                 .then(|| format!("{}-{}", hash_series_fields(fields), new.len())),
             prices: prices.collect(),
@@ -91,6 +96,15 @@ impl SeriesPreview {
             window: sentences.into_iter().flatten().collect(),
         }
     }
+}
+
+fn describe_capacities(localizer: &Localizer, capacities: &[(String, u32)]) -> String {
+    let describe = |(name, capacity): &(String, u32)| {
+        let number = localizer.format_number(u64::from(*capacity));
+        if capacities.len() == 1 { number } else { format!("{number} ({name})") }
+    };
+    let areas: Vec<String> = capacities.iter().map(describe).collect();
+    localizer.with("org-series-capacity", "capacity", &areas.join(" · "))
 }
 
 fn group_by_month(localizer: &Localizer, hall: &SelectedHall, starts: &[Start<'_>]) -> Vec<MonthPreview> {
