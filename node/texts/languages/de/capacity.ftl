@@ -18,6 +18,7 @@ capacity-hall-apply = { $count ->
    *[other] Auch auf alle { $count } kommenden Termine anwenden
 }
 capacity-hall-apply-hint = Das ersetzt auch Kapazitäten, die für einzelne Termine festgelegt wurden.
+capacity-hall-apply-events = Betroffen sind diese Veranstaltungen: { $events }. Um nur eine zu ändern, nutzen Sie „Kapazität ändern“ auf ihrer Seite.
 capacity-hall-saved = Neue Termine erhalten die Kapazität des Saals. Bestehende Termine behalten ihre.
 capacity-fault-taken = Geben Sie mindestens { $taken } ein. So viele Tickets sind für { $when } verkauft oder reserviert.
 capacity-fault-withheld = Halten Sie höchstens { $max } zurück. So viele Tickets wären für { $when } übrig.

@@ -18,6 +18,7 @@ capacity-hall-apply = { $count ->
    *[other] Also apply to all { $count } upcoming performances
 }
 capacity-hall-apply-hint = This replaces any capacity that was set for a single performance.
+capacity-hall-apply-events = It affects these events: { $events }. To change only one event, use “Change capacity” on its page.
 capacity-hall-saved = New performances get the hall’s capacity. Existing performances keep theirs.
 capacity-fault-taken = Enter at least { $taken }, the number of tickets that are sold or held for { $when }.
 capacity-fault-withheld = Withhold at most { $max }, the number of tickets that would be left for { $when }.

@@ -18,6 +18,7 @@ capacity-hall-apply = { $count ->
    *[other] Aplicar también a las { $count } próximas funciones
 }
 capacity-hall-apply-hint = Esto sustituye cualquier aforo fijado para una función concreta.
+capacity-hall-apply-events = Afecta a estos eventos: { $events }. Para cambiar solo uno, use «Cambiar aforo» en su página.
 capacity-hall-saved = Las funciones nuevas reciben el aforo de la sala. Las funciones existentes conservan el suyo.
 capacity-fault-taken = Escriba al menos { $taken }, el número de entradas vendidas o reservadas para { $when }.
 capacity-fault-withheld = Retenga como máximo { $max }, el número de entradas que quedarían para { $when }.

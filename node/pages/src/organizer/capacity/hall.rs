@@ -1,12 +1,13 @@
 //! `/organizer/halls/{id}/capacity`: a hall's default capacity, and its upcoming performances, which keep theirs unless
 //! the user applies it. A hall with seats or several areas gets its defaults from the seat map editor.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
-use marquee_ledger::{HallId, RequestKey};
+use marquee_ledger::{EventId, HallId, RequestKey};
 use marquee_services::catalog::standing::{check_capacity, set_default_capacity, standing_capacity};
 use marquee_services::selling::capacity::{AreaEdit, CapacityPlan, editable_performances};
 use marquee_state::catalog::entity::{Hall, Performance, Venue};
@@ -108,6 +109,20 @@ impl HallForm {
         })
     }
 
+    /// Lists the events of the upcoming performances, each with its number of performances.
+    fn list_events(&self, organizer: &OrganizerContext) -> String {
+        let mut counts = BTreeMap::<EventId, u64>::new();
+        for performance in &self.upcoming {
+            *counts.entry(performance.event).or_default() += 1;
+        }
+        let catalog = organizer.app.replica.catalog_cache().read();
+        let events = counts.into_iter().filter_map(|(id, count)| {
+            let event = catalog.event_or_draft(id)?;
+            Some(format!("{} ({})", event.facts.title, organizer.localizer.format_number(count)))
+        });
+        events.collect::<Vec<_>>().join(" · ")
+    }
+
     fn page(&self, organizer: &OrganizerContext) -> CapacityPage {
         let name = &self.venue.facts.name;
         let venue = Breadcrumb::new(format!("/organizer/venues/{}", self.venue.id), name.clone());
@@ -133,9 +148,9 @@ impl HallForm {
         }
         if !self.upcoming.is_empty() {
             let label = localizer.count("capacity-hall-apply", self.upcoming.len() as u64);
-            group
-                .fields
-                .push(Field::checkbox("apply", label).with_hint(localizer.t("capacity-hall-apply-hint")));
+            let events = localizer.with("capacity-hall-apply-events", "events", &self.list_events(organizer));
+            let hint = format!("{} {events}", localizer.t("capacity-hall-apply-hint"));
+            group.fields.push(Field::checkbox("apply", label).with_hint(hint));
         }
         if group.fields.is_empty() {
             return self.page(organizer).with_notice(group.hint);
