@@ -47,6 +47,7 @@ season-kind-choice = Wahl-Abo
 season-min-events = Anzahl wählbarer Veranstaltungen
 season-performances-hint = Wählen Sie die Termine der Reihe oder alle Termine, die zur Wahl stehen.
 season-truncated = Es gibt zu viele Vorstellungen, um alle aufzulisten. Um spätere zu sehen, filtern Sie nach Veranstaltung, bevor Sie das Formular ausfüllen.
+season-truncated-events = Veranstaltungen mit nicht aufgeführten Vorstellungen: { $events }
 season-filter = Nach Veranstaltung filtern
 season-filter-apply = Vorstellungen anzeigen
 season-price-per-seat = Preis eines Platzes für das ganze Abonnement

@@ -47,6 +47,7 @@ season-kind-choice = Choose your own
 season-min-events = Number of events to choose
 season-performances-hint = Select the dates of the series, or all dates that buyers can choose from.
 season-truncated = There are too many performances to list them all. To see later ones, filter by event before you fill in the form.
+season-truncated-events = Events with unlisted performances: { $events }
 season-filter = Filter by event
 season-filter-apply = Show their performances
 season-price-per-seat = Price of one seat for the whole package

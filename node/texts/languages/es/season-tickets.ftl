@@ -47,6 +47,7 @@ season-kind-choice = A la carta
 season-min-events = Número de eventos que se eligen
 season-performances-hint = Seleccione las fechas de la serie o todas las que se pueden elegir.
 season-truncated = Hay demasiadas funciones para mostrarlas todas. Para ver las posteriores, filtre por evento antes de rellenar el formulario.
+season-truncated-events = Eventos con funciones sin mostrar: { $events }
 season-filter = Filtrar por evento
 season-filter-apply = Mostrar sus funciones
 season-price-per-seat = Precio de una butaca para todo el abono

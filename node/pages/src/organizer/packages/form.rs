@@ -38,6 +38,8 @@ use crate::web::visit::{EmptyForm, NavItem, PageContext, PageLayout, PostedForm,
 
 /// The number of upcoming performances that the form offers.
 const OFFERED_PERFORMANCES: usize = 1_000;
+/// An event with more performances is collapsed, unless one of them is selected.
+const EXPANDED_PERFORMANCES_MAX: usize = 30;
 /// The value of `renewal` for a series whose subscribers are all imported.
 const IMPORTED: &str = "import";
 
@@ -62,6 +64,8 @@ struct PackageFormPage<'f> {
 struct Schedule {
     offered: BTreeSet<PerformanceId>,
     is_truncated: bool,
+    /// The events that have performances beyond the limit.
+    truncated_events: BTreeSet<EventId>,
     events: BTreeMap<EventId, FieldOption>,
     /// The query that repeats the filter, with its `?`. Empty without a filter.
     filter: String,
@@ -145,9 +149,15 @@ impl Schedule {
             if is_chosen || chosen.is_empty() {
                 schedule.is_truncated = schedule.offered.len() == OFFERED_PERFORMANCES;
                 schedule.offered.extend((!schedule.is_truncated).then_some(date.id));
+                schedule.truncated_events.extend(schedule.is_truncated.then_some(event.id));
             }
         }
         schedule
+    }
+
+    fn truncated_titles(&self) -> String {
+        let events = self.truncated_events.iter().filter_map(|id| self.events.get(id));
+        events.map(|event| event.label.as_str()).collect::<Vec<_>>().join(" · ")
     }
 }
 
@@ -483,9 +493,10 @@ impl PackageForm {
             .required()
             .shown_when("renewal", &renewing);
         let renewal = vec![Field::select("renewal", self.text("renewals-source"), sources), deadline];
-        let groups = vec![
+        let (dates, long_events) = self.split_date_fields(&state.fields);
+        let mut groups = vec![
             FieldGroup::new(self.venue.facts.name.clone(), about),
-            FieldGroup::new(self.text("season-performances"), self.date_fields())
+            FieldGroup::new(self.text("season-performances"), dates)
                 .with_hint(self.text("season-performances-hint")),
             FieldGroup::new(
                 localizer.t("org-prices"),
@@ -498,6 +509,7 @@ impl PackageForm {
                 .with_hint(self.text("renewals-source-hint"))
                 .shown_when("kind", &["series"]),
         ];
+        groups.splice(2..2, long_events);
         let stored = self.stored.as_ref();
         let action = stored
             .map_or_else(|| format!("{LIST_PATH}/new"), |package| format!("{LIST_PATH}/{}", package.id));
@@ -516,6 +528,21 @@ impl PackageForm {
                 .with_hidden_field("venue", self.venue.id.to_string())
                 .with_cancel_link(LIST_PATH),
         }
+    }
+
+    /// Returns the fields of the events with few performances, and a group for each other event.
+    fn split_date_fields(&self, values: &FormValues) -> (Vec<Field>, Vec<FieldGroup>) {
+        let (short, long): (Vec<Field>, Vec<Field>) = self
+            .date_fields()
+            .into_iter()
+            .partition(|field| field.options.len() <= EXPANDED_PERFORMANCES_MAX);
+        let groups = long.into_iter().map(|field| {
+            let count = self.organizer.localizer.count("org-dates-all", field.options.len() as u64);
+            let legend = format!("{} · {count}", field.label);
+            let is_collapsed = !values.contains(&field.name);
+            FieldGroup { is_collapsed, ..FieldGroup::new(legend, vec![field]) }
+        });
+        (short, groups.collect())
     }
 
     /// Returns one field per event, named by the event's id.
