@@ -1,8 +1,10 @@
 //! The week by day and hall.
 
+use std::collections::BTreeMap;
+
 use jiff::civil::Date;
 use marquee_http::Problem;
-use marquee_ledger::{HallId, PerformanceId};
+use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::catalog::planner::{DAY_MINUTES, Entry};
 use marquee_services::selling::reports::queries::SeatStatusCounts;
 use marquee_state::organizations::Permission;
@@ -12,6 +14,8 @@ use crate::organizer::view_models::{OccupancyBar, performance_badge};
 
 /// The minutes between two labels of the axis.
 const LABEL_MINUTES: i64 = 120;
+/// An event with more performances in one hall on one day gets one block for all of them.
+const BLOCKS_PER_EVENT_MAX: usize = 12;
 
 pub(super) struct Timeline {
     /// The ends of the time axis.
@@ -38,6 +42,8 @@ pub(super) struct Lane {
 /// The part of a performance that falls on one day.
 #[derive(Clone, Default)]
 pub(super) struct Block {
+    /// `None` for another seller's performance.
+    event: Option<EventId>,
     pub(super) start_minute: i64,
     pub(super) end_minute: i64,
     /// The id and version, if the caller can move it.
@@ -58,7 +64,7 @@ impl Calendar<'_> {
             vec![None; ids.len()]
         };
         let (halls, clock) = (self.planner.halls(), &self.planner.clock);
-        let mut days = Vec::new();
+        let mut days: Vec<Day> = Vec::new();
         for date in self.days().into_iter().filter(|_date| !halls.is_empty()) {
             let lanes =
                 halls.iter().map(|hall| Lane { hall: hall.id, name: hall.name.clone(), blocks: Vec::new() });
@@ -82,12 +88,43 @@ impl Calendar<'_> {
                 }
             }
         }
+        for lane in days.iter_mut().flat_map(|day| &mut day.lanes) {
+            self.merge_slots(lane);
+        }
         let round_down = |minute: i64| minute - (minute - DAY_MINUTES.start) % LABEL_MINUTES;
         let (first_minute, last_minute) = (round_down(earliest), round_down(latest + LABEL_MINUTES - 1));
         let labels = (first_minute..last_minute)
             .step_by(LABEL_MINUTES as usize)
             .map(|minute| self.format_minute(minute));
         Ok(Timeline { first_minute, last_minute, labels: labels.collect(), days, clashes })
+    }
+
+    /// Replaces an event's many slots, which would be too narrow to read, with one block that links to the event.
+    fn merge_slots(&self, lane: &mut Lane) {
+        let mut counts = BTreeMap::<EventId, usize>::new();
+        for event in lane.blocks.iter().filter_map(|block| block.event) {
+            *counts.entry(event).or_default() += 1;
+        }
+        for (event, count) in counts.into_iter().filter(|(_event, count)| *count > BLOCKS_PER_EVENT_MAX) {
+            let slots: Vec<Block> = lane.blocks.extract_if(.., |block| block.event == Some(event)).collect();
+            let (first, last) = (&slots[0], &slots[count - 1]);
+            let starts = format!(
+                "{} – {}",
+                self.format_minute(first.start_minute),
+                self.format_minute(last.start_minute)
+            );
+            let merged = Block {
+                end_minute: last.end_minute,
+                movable: None,
+                href: last.href.is_some().then(|| format!("/organizer/events/{event}")),
+                state: slots.iter().rfind(|slot| slot.state != "cancelled").unwrap_or(last).state,
+                lines: vec![starts, self.organizer.localizer.count("org-dates-all", count as u64)],
+                clash: slots.iter().find_map(|slot| slot.clash.clone()),
+                ..first.clone()
+            };
+            let index = lane.blocks.partition_point(|block| block.start_minute < merged.start_minute);
+            lane.blocks.insert(index, merged);
+        }
     }
 
     fn block(&self, entry: &Entry, counts: Option<SeatStatusCounts>) -> Block {
@@ -128,6 +165,7 @@ impl Calendar<'_> {
         let is_editable =
             self.can_edit && badge.key != "cancelled" && (is_upcoming || performance.schedule.is_planned());
         Block {
+            event: Some(event.id),
             movable: is_editable.then_some((performance.id, performance.stamp.version)),
             href: if is_editable {
                 Some(format!("{}&edit={}", self.href(self.first), performance.id))
