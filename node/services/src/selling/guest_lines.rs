@@ -10,6 +10,14 @@ const HEADER_WORDS: &str = "name first last surname guest guests quantity qty ti
 /// Words that may follow a quantity.
 const UNIT_WORDS: &str = "ticket tickets guest guests people pax \
     karte karten gast gäste person personen entrada entradas persona personas invitado invitados";
+/// The words that mean one to five companions after "plus".
+const COMPANION_WORDS: [&str; 5] = [
+    "one guest eins gast begleitung uno una invitado acompañante",
+    "two zwei dos",
+    "three drei tres",
+    "four vier cuatro",
+    "five fünf cinco",
+];
 
 /// An unvalidated entry of a guest list.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,7 +78,8 @@ fn parse_line(number: usize, line: &str) -> GuestLine {
         // "Ruiz, Ana" keeps its comma, and a spreadsheet's columns are joined by a space.
         separator = if column.ends_with(',') && !name.is_empty() { ", " } else { " " };
     }
-    if let Some((rest, quantity)) = split_quantity(&name, quantities.is_empty()) {
+    let split = split_companions(&name).or_else(|| split_quantity(&name, quantities.is_empty()));
+    if let Some((rest, quantity)) = split {
         name = rest;
         quantities.push(quantity);
     }
@@ -112,6 +121,18 @@ fn parse_quantity(text: &str) -> Option<u16> {
     }
 }
 
+/// Splits companions in words, such as "plus one" or "+ guest", off the end of a name. The quantity includes the guest.
+fn split_companions(text: &str) -> Option<(String, Option<u16>)> {
+    let spaced = text.trim_end_matches(')').replace('+', " + ");
+    let words: Vec<&str> = spaced.split_whitespace().collect();
+    let plus = words.iter().rposition(|word| is_one_of("+ plus más", word.trim_start_matches('(')))?;
+    let (number, units) = words[plus + 1..].split_first()?;
+    let index = COMPANION_WORDS.iter().position(|known| is_one_of(known, number))?;
+    let name = words[..plus].join(" ").trim_end_matches(['(', ' ']).to_owned();
+    let is_quantity = !name.is_empty() && units.iter().all(|word| is_one_of(UNIT_WORDS, word));
+    is_quantity.then_some((name, u16::try_from(index + 2).ok()))
+}
+
 /// Splits a quantity off a name. A plain number counts only at the end, and only if `may_be_plain`, because names such
 /// as "50 Cent" contain numbers.
 fn split_quantity(text: &str, may_be_plain: bool) -> Option<(String, Option<u16>)> {
@@ -148,6 +169,11 @@ mod tests {
             ("Ana Ruiz +2", "Ana Ruiz", Some(3), ""),
             ("Ana Ruiz+1 guest", "Ana Ruiz", Some(2), ""),
             ("Ana Ruiz + 1 (band)", "Ana Ruiz (band)", Some(2), ""),
+            ("Bob Lee plus one", "Bob Lee", Some(2), ""),
+            ("Bob Lee (Plus two guests)", "Bob Lee", Some(3), ""),
+            ("Bob Lee plus 2", "Bob Lee", Some(3), ""),
+            ("Bob Lee, + guest", "Bob Lee", Some(2), ""),
+            ("Radio Plus One Team", "Radio Plus One Team", Some(1), ""),
             ("Ana Ruiz, 3", "Ana Ruiz", Some(3), ""),
             ("Ana Ruiz - 3", "Ana Ruiz", Some(3), ""),
             ("Ana Ruiz (3)", "Ana Ruiz", Some(3), ""),

@@ -33,6 +33,8 @@ async fn pasted_guests_are_previewed_added_once_and_removed() {
     assert_eq!(expect_redirect(&added), format!("{at}?added=2"));
     let changed = browser.submit_once(&page, &at, &[("guests", "Ben, 4")]).await;
     assert!(body_text(&changed).contains("Already on the list with 3 tickets"), "{}", body_text(&changed));
+    let similar = browser.submit_once(&page, &at, &[("guests", "bén")]).await;
+    assert_eq!(element_text(&similar, "guest-similar"), "Possible duplicate of Ben");
     let again = organizer.post(&api, json!({"guests": [{"name": "BEN"}, {"name": "Cy"}]})).await;
     assert_eq!(again["booking_ids"].as_array().unwrap().len(), 1);
 

@@ -13,6 +13,7 @@ guests-new = { $count ->
    *[other] { $count } neue Gäste
 }
 guests-status-new = Neu
+guests-similar = Möglicherweise dieselbe Person wie { $name }
 guests-status-listed = Schon auf der Liste
 guests-status-repeated = Doppelt, übersprungen
 guests-status-invalid-name = Name fehlt oder ist zu lang

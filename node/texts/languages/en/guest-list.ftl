@@ -13,6 +13,7 @@ guests-new = { $count ->
    *[other] { $count } new guests
 }
 guests-status-new = New
+guests-similar = Possible duplicate of { $name }
 guests-status-listed = Already on the list
 guests-status-repeated = Duplicate, skipped
 guests-status-invalid-name = Name missing or too long

@@ -13,6 +13,7 @@ guests-new = { $count ->
    *[other] { $count } invitados nuevos
 }
 guests-status-new = Nuevo
+guests-similar = Posible duplicado de { $name }
 guests-status-listed = Ya está en la lista
 guests-status-repeated = Duplicado, se omite
 guests-status-invalid-name = Falta el nombre o es muy largo

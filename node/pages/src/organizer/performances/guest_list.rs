@@ -1,11 +1,14 @@
 //! `/organizer/performances/{id}/guests`: the guest list, and a form that adds pasted guests after a preview.
 
+use std::collections::BTreeMap;
+
 use askama::Template;
 use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
 use marquee_ledger::guest_list::MAX_GUESTS;
 use marquee_ledger::{OrderId, PerformanceId};
+use marquee_search::fold::fold;
 use marquee_services::selling::guest_lines;
 use marquee_services::selling::guest_list::{self, GuestPreview, LineStatus, ListedGuest, NewGuests};
 use marquee_services::selling::use_cases::REASON_CHARS_MAX;
@@ -60,6 +63,8 @@ struct PreviewRow {
     quantity: String,
     status: String,
     tag: &'static str,
+    /// A warning that the new guest may be listed in another spelling.
+    similar: Option<String>,
 }
 
 /// Query parameters that a redirect sets, to show a success message.
@@ -125,7 +130,8 @@ pub(in crate::organizer) async fn submit_guests(
         None => guest_list::list(&context, id).await?,
     };
     let mut page = build_page(&organizer, id, guests, &form_state)?;
-    page.preview = preview.map(|preview| PreviewView::new(&organizer.localizer, preview, &posted.form));
+    page.preview =
+        preview.map(|preview| PreviewView::new(&organizer.localizer, preview, &page.guests, &posted.form));
     if form_state.faulty.is_empty() && form_state.problem.is_none() {
         organizer.render(&page)
     } else {
@@ -181,8 +187,23 @@ fn build_page(
     })
 }
 
+/// Returns, by line number, the listed or earlier name that differs from a new guest's only in accents or punctuation.
+fn find_similar_names(preview: &GuestPreview, listed: &[ListedGuest]) -> BTreeMap<usize, String> {
+    let mut known: BTreeMap<String, &str> =
+        listed.iter().map(|guest| (fold(&guest.order.buyer.name), guest.order.buyer.name.as_str())).collect();
+    let mut similar = BTreeMap::new();
+    for (line, _status) in preview.lines.iter().filter(|(_line, status)| *status == LineStatus::New) {
+        let other = *known.entry(fold(&line.name)).or_insert(line.name.as_str());
+        if other.to_lowercase() != line.name.to_lowercase() {
+            similar.insert(line.number, other.to_owned());
+        }
+    }
+    similar
+}
+
 impl PreviewView {
-    fn new(localizer: &Localizer, preview: GuestPreview, form: &FormValues) -> Self {
+    fn new(localizer: &Localizer, preview: GuestPreview, listed: &[ListedGuest], form: &FormValues) -> Self {
+        let similar = find_similar_names(&preview, listed);
         let guests = preview.lines.iter().filter(|(_line, status)| *status == LineStatus::New).count();
         let obstacle = (preview.tickets > preview.available)
             .then(|| localizer.count("guests-too-few-tickets", preview.available.into()));
@@ -191,6 +212,7 @@ impl PreviewView {
             && !preview.lines.iter().any(|(_line, status)| status.is_invalid());
         let rows = preview.lines.into_iter().map(|(line, status)| PreviewRow {
             number: line.number,
+            similar: similar.get(&line.number).map(|name| localizer.with("guests-similar", "name", name)),
             name: line.name,
             email: line.email,
             quantity: line
