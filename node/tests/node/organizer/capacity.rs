@@ -92,8 +92,10 @@ async fn a_bulk_change_covers_all_upcoming_performances_or_none() {
     let area = format!("{hall}/floor");
 
     let refused = submit(&mut browser, &form, &path, &[("area", &area), ("capacity", "4")]).await;
-    let expected = "Enter at least 5, the number of tickets that are sold or held for 2099-12-05 13:20.";
-    assert_eq!(element_text(&refused, "fault"), expected);
+    let fault = element_text(&refused, "fault");
+    let when =
+        fault.strip_prefix("Enter at least 5, the number of tickets that are sold or held for ").unwrap();
+    assert!(when.contains("Dec 5, 2099") && when.contains("1:20"), "{when}");
     assert!(dates.iter().all(|id| capacity(&show, *id) == 100));
 
     let changed = submit(&mut browser, &form, &path, &[("area", &area), ("capacity", "60")]).await;

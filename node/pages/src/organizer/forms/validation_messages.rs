@@ -3,6 +3,8 @@
 //! Validators produce the API's English messages. Those that forms can trigger are matched here by pattern;
 //! any other message is shown untranslated.
 
+use jiff::tz::TimeZone;
+use marquee_formats::datetime::parse_instant_ms;
 use marquee_texts::Texts;
 
 /// Each entry is a message pattern with `*` for its variable parts, the message key, and the variable names.
@@ -201,6 +203,9 @@ pub(in crate::organizer) fn translate_error(texts: Texts, detail: &str) -> Strin
         return match (*names, found.as_slice()) {
             ([], _) => texts.t(key).into_owned(),
             ([name], [value, ..]) => texts.with(key, name, value),
+            ([first, "when"], [one, time, ..]) => {
+                texts.with2(key, first, one, "when", format_local_time(texts, time))
+            }
             ([first, second], [one, two, ..]) => texts.with2(key, first, one, second, two),
             ([first, second, third], [one, two, three, ..]) => {
                 texts.with3(key, (*first, *one), (*second, *two), (*third, *three))
@@ -209,6 +214,12 @@ pub(in crate::organizer) fn translate_error(texts: Texts, detail: &str) -> Strin
         };
     }
     to_sentence(detail)
+}
+
+/// Rewrites a local time such as `2027-03-18 19:30` in the pages' format, always with its year.
+fn format_local_time(texts: Texts, time: &str) -> String {
+    parse_instant_ms(&time.replace(' ', "T"), &TimeZone::UTC)
+        .map_or_else(|_invalid| time.to_owned(), |at_ms| texts.format_time(at_ms, &TimeZone::UTC, 0).text)
 }
 
 /// Returns the text matched by each `*`, or `None` if the pattern does not match.
