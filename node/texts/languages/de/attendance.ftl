@@ -1,7 +1,7 @@
 # Attendance in the sales report, and the scans of a rescheduled performance.
 
 report-title-attendance = Besuch
-report-about-attendance = Nach dem Tag der Vorstellung. Nicht Erschienene werden nach ihrem Ende gezählt, und nur, wenn ein Ticket gescannt wurde.
+report-about-attendance = Nach dem Tag der Vorstellung. Nicht Erschienene werden nach ihrem Ende gezählt, und nur, wenn ein Ticket gescannt wurde. Eine Vorstellung erscheint, sobald sie beginnt oder ein Ticket eingelassen wird.
 report-column-starts-at = Beginn
 report-column-admitted = Eingelassen
 report-column-no-shows = Nicht erschienen

@@ -1,7 +1,7 @@
 # Attendance in the sales report, and the scans of a rescheduled performance.
 
 report-title-attendance = Attendance
-report-about-attendance = By the day of the performance. No-shows are counted after its end, and only if a ticket was scanned.
+report-about-attendance = By the day of the performance. No-shows are counted after its end, and only if a ticket was scanned. A performance appears once it starts or a ticket is checked in.
 report-column-starts-at = Start
 report-column-admitted = Checked in
 report-column-no-shows = No-shows

@@ -1,7 +1,7 @@
 # Attendance in the sales report, and the scans of a rescheduled performance.
 
 report-title-attendance = Asistencia
-report-about-attendance = Según el día de la función. Las ausencias se cuentan cuando termina, y solo si se escaneó alguna entrada.
+report-about-attendance = Según el día de la función. Las ausencias se cuentan cuando termina, y solo si se escaneó alguna entrada. Una función aparece cuando empieza o se escanea una entrada.
 report-column-starts-at = Inicio
 report-column-admitted = Han entrado
 report-column-no-shows = Ausencias

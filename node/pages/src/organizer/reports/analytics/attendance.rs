@@ -68,7 +68,13 @@ impl AttendanceView {
             counts.reduce(|sum, count| sum + count).map(|sum| localizer.format_number(sum))
         };
         let since = localizer.format_time(earliest.performance.schedule.starts_at_ms, &earliest.zone).date;
-        let rows: Vec<Row> = report.rows.iter().take(SHOWN_ROWS_MAX + 1).map(to_row).collect();
+        let day = |row: &PerformanceAttendance| {
+            localizer.format_time(row.performance.schedule.starts_at_ms, &row.zone).date
+        };
+        // The latest day comes first, with its performances in the order of their starts.
+        let days = report.rows.chunk_by(|one, other| day(one) == day(other));
+        let rows: Vec<Row> =
+            days.flat_map(|rows| rows.iter().rev()).take(SHOWN_ROWS_MAX + 1).map(to_row).collect();
         let mut table = ReportSection::with_limit(localizer, TABLE, &rows, SHOWN_ROWS_MAX);
         // The first row may have no figure for its no-shows.
         table.columns.last_mut()?.is_number = true;
