@@ -85,6 +85,9 @@ fn an_exchange_never_gives_paid_tickets_the_late_deadline() {
 #[test]
 fn free_tickets_for_another_performance_get_its_start_as_their_deadline() {
     let mut theater = open(free_terms());
+    let mut terms = free_terms();
+    terms.starts_at_ms += WEEK_MS;
+    theater.apply(Command::AmendPerformance { performance: LATER, terms, keeps_kinds: true }).unwrap();
     let free = order(&mut theater, &[0]);
     let moved = theater.exchange(request(free, LATER, &[1]));
     assert_eq!(theater.order(moved).cancel_until_ms, SHOW_START_MS + WEEK_MS);

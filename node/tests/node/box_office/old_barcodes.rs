@@ -61,7 +61,7 @@ async fn old_numbers_and_barcodes_find_their_order() {
     }
     assert_eq!(clerk.get(&format!("{search}4711")).await["items"], json!([]));
     let export = organizer_browser(&show.house).get("/organizer/orders.csv?q=tkt_Old").await;
-    assert!(body_text(&export).ends_with(",3,0.00,0.00,,\r\n"), "{}", body_text(&export));
+    assert!(body_text(&export).ends_with(",3,0.00,0.00,,,Olga Olsen\r\n"), "{}", body_text(&export));
     show.close().await;
 }
 

@@ -97,7 +97,7 @@ impl Mentions {
         let export = format!("/organizer/performances/{}/orders.csv", show.performance);
         let export = read_page(&mut seller, &export).await;
         let row = export.lines().find(|row| row.starts_with(id)).unwrap();
-        let cell = row.rsplit(',').next().filter(|cell| !cell.is_empty());
+        let cell = row.rsplit(',').nth(1).filter(|cell| !cell.is_empty());
         self.objects.push(("export", json!({"seat_kind": cell})));
 
         let search =

@@ -152,7 +152,7 @@ async fn lines_and_answers_reach_the_booking_the_order_page_and_the_export() {
     for (query, end) in [
         (
             "",
-            format!(",45.00,4.50,0.00,0.00,,{details},5.20,,{tenders},,<b>Vegan,0.00,,,,,,,0.00,0.00,,\r\n"),
+            format!(",45.00,4.50,0.00,0.00,,{details},5.20,,{tenders},,<b>Vegan,0.00,,,,,,,0.00,0.00,,,\r\n"),
         ),
         (
             "?per=order",
@@ -228,8 +228,8 @@ async fn exports_name_add_ons_and_keep_a_column_for_a_replaced_question() {
             )),
             "{lines:?}"
         );
-        assert!(lines[1].ends_with(&format!(",2 × Program,{cells},0.00,,,,,,,0.00,0.00,,")), "{lines:?}");
-        assert!(lines[2].ends_with(&format!(",,{cells},,,,,,,,,,,")), "{lines:?}");
+        assert!(lines[1].ends_with(&format!(",2 × Program,{cells},0.00,,,,,,,0.00,0.00,,,")), "{lines:?}");
+        assert!(lines[2].ends_with(&format!(",,{cells},,,,,,,,,,,,")), "{lines:?}");
     }
     let earlier = browser.get("/organizer/orders.csv?per=order&to=2020-01-01").await;
     assert!(
