@@ -23,7 +23,7 @@ const SOURCE_DIRS: [&str; 9] = [
     "../cluster/src/self_repair",
     "../http/src",
     "../payments/src",
-    "../services/src/catalog/terms",
+    "../services/src/catalog",
     "../services/src/cluster",
     "../services/src/organizations",
     "../services/src/search/help",

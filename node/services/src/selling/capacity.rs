@@ -9,6 +9,7 @@ use marquee_cluster::queries::sales::{Inventory, InventoryQuery};
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::capacity::{AreaChange, AreaCount, CAPACITY_MAX, CapacityChange, CapacityRefusal};
+use marquee_ledger::plural::counted;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{ExtendedCommand, ExtendedRefusal, PerformanceId, RequestKey, levels};
 use marquee_state::catalog::entity::Performance;
@@ -153,8 +154,10 @@ impl CapacityPlan {
         edits: Vec<AreaEdit>,
     ) -> Result<Self, Problem> {
         if performances.len() > PERFORMANCES_MAX {
-            let detail =
-                format!("{} performances exceed the limit of {PERFORMANCES_MAX}", performances.len());
+            let detail = format!(
+                "{} exceed the limit of {PERFORMANCES_MAX}",
+                counted(performances.len(), "performance", "performances")
+            );
             return Err(Problem::invalid("", &detail));
         }
         let mut wanted = Vec::new();
@@ -242,9 +245,11 @@ impl CapacityPlan {
         let when = start.get(.."2027-03-18 19:30".len()).unwrap_or(&start);
         #[allow(clippy::wildcard_enum_match_arm, reason = "the enum is not exhaustive")]
         let (field, area, detail) = match refusal {
-            CapacityRefusal::BelowTaken { area, taken } => {
-                ("capacity", area, format!("must cover the {taken} tickets that are sold or held for {when}"))
-            }
+            CapacityRefusal::BelowTaken { area, taken } => (
+                "capacity",
+                area,
+                format!("must be at least {taken}, the number of sold and held tickets for {when}"),
+            ),
             CapacityRefusal::TooManyWithheld { area, max } => {
                 ("withheld", area, format!("must not exceed the {max} tickets that would be left for {when}"))
             }

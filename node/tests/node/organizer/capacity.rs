@@ -130,7 +130,9 @@ async fn an_edit_that_stops_a_package_names_it_first_and_the_list_says_why() {
     let form = browser.get(&path).await;
     let without_price = submit(&mut browser, &form, &path, &[("price-1-0", "")]).await;
     let deleted = browser.submit(&form, &format!("/organizer/performances/{second}/deletion"), &[]).await;
-    let other_version = submit(&mut browser, &form, &path, &[("seat_map_version", "2")]).await;
+    let grid = format!("{hall}@2/adult");
+    let version = [("seat_map_version", "2"), ("grid", grid.as_str())];
+    let other_version = submit(&mut browser, &form, &path, &version).await;
     for (warned, words) in [
         (&without_price, "Nobody could buy"),
         (&deleted, "would lose a performance"),
@@ -142,10 +144,8 @@ async fn an_edit_that_stops_a_package_names_it_first_and_the_list_says_why() {
     assert!(body_text(&browser.get("/organizer/packages").await).contains(">On sale<"));
 
     let digest = field_value(&other_version, "confirmed_packages");
-    expect_redirect(
-        &submit(&mut browser, &form, &path, &[("seat_map_version", "2"), ("confirmed_packages", &digest)])
-            .await,
-    );
+    let confirmed = [version[0], version[1], ("confirmed_packages", digest.as_str())];
+    expect_redirect(&submit(&mut browser, &form, &path, &confirmed).await);
     let list = browser.get("/organizer/packages").await;
     assert!(
         body_text(&list).contains("use different seat map versions")

@@ -79,7 +79,10 @@ door-found-more = Es kann weitere geben. Geben Sie mehr vom Namen ein.
 door-let-in = Einlassen
 door-let-out = Auschecken
 door-let-all-in = Alle einlassen
-door-outside = { $count } Tickets
+door-outside = { $count ->
+    [one] { $count } Ticket
+   *[other] { $count } Tickets
+}
 door-group = { $count ->
     [one] { $count } weiteres Ticket in dieser Buchung
    *[other] { $count } weitere Tickets in dieser Buchung

@@ -239,7 +239,10 @@ org-weekdays = Wochentage
 org-series-times = Uhrzeiten
 org-series-each-day = An jedem Tag
 org-series-listed-times = Zu bestimmten Uhrzeiten
-org-series-every = Alle { $minutes } Minuten
+org-series-every = { $minutes ->
+    [one] Jede Minute
+   *[other] Alle { $minutes } Minuten
+}
 org-series-first-time = Erste Uhrzeit
 org-series-last-time = Letzte Uhrzeit
 org-fault-time-order = Die letzte Uhrzeit darf nicht vor der ersten liegen.

@@ -79,7 +79,10 @@ door-found-more = There may be more results. Type more of the name.
 door-let-in = Check in
 door-let-out = Check out
 door-let-all-in = Check in all
-door-outside = { $count } tickets
+door-outside = { $count ->
+    [one] { $count } ticket
+   *[other] { $count } tickets
+}
 door-group = { $count ->
     [one] { $count } more ticket in this booking
    *[other] { $count } more tickets in this booking

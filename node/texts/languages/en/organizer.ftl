@@ -239,7 +239,10 @@ org-weekdays = Days of the week
 org-series-times = Times
 org-series-each-day = Each day
 org-series-listed-times = At certain times
-org-series-every = Every { $minutes } minutes
+org-series-every = { $minutes ->
+    [one] Every minute
+   *[other] Every { $minutes } minutes
+}
 org-series-first-time = First time
 org-series-last-time = Last time
 org-fault-time-order = The last time must not be before the first time.

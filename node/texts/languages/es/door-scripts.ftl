@@ -79,7 +79,10 @@ door-found-more = Puede haber más. Escriba el nombre más completo.
 door-let-in = Dar acceso
 door-let-out = Dar salida
 door-let-all-in = Dar acceso a todos
-door-outside = { $count } entradas
+door-outside = { $count ->
+    [one] { $count } entrada
+   *[other] { $count } entradas
+}
 door-group = { $count ->
     [one] { $count } entrada más en esta reserva
    *[other] { $count } entradas más en esta reserva

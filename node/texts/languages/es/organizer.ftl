@@ -239,7 +239,10 @@ org-weekdays = Días de la semana
 org-series-times = Horas
 org-series-each-day = Cada día
 org-series-listed-times = A horas concretas
-org-series-every = Cada { $minutes } minutos
+org-series-every = { $minutes ->
+    [one] Cada minuto
+   *[other] Cada { $minutes } minutos
+}
 org-series-first-time = Primera hora
 org-series-last-time = Última hora
 org-fault-time-order = La última hora no puede ser anterior a la primera.

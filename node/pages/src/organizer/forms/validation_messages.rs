@@ -39,7 +39,11 @@ const MESSAGE_PATTERNS: &[(&str, &str, &[&str])] = &[
     ("must be between * and *", "org-fault-between", &["least", "most"]),
     ("must be from * to *", "org-fault-between", &["least", "most"]),
     ("must cover the tickets that are sold or held: *", "form-fault-capacity", &["taken"]),
-    ("must cover the * tickets that are sold or held for *", "capacity-fault-taken", &["taken", "when"]),
+    (
+        "must be at least *, the number of sold and held tickets for *",
+        "capacity-fault-taken",
+        &["taken", "when"],
+    ),
     ("must not exceed the * tickets that would be left for *", "capacity-fault-withheld", &["max", "when"]),
     ("must be a general admission area of the performances", "capacity-fault-area", &[]),
     ("there is no such price list for this venue", "form-fault-list", &[]),
