@@ -192,7 +192,7 @@ routes! {
     GET    "/v1/performances/{id}/door/names"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("performances.door.names.view") => DOOR_NAMES;
     GET    "/v1/performances/{id}/door/count"                     Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_COUNT;
     GET    "/v1/performances/{id}/door/objections"                Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => DOOR_OBJECTIONS;
-    POST   "/v1/performances/{id}/door/undo"                      Id       Staff(EditOrders)           Usual Small Api  4 Never  NoStore Change("performances.door.undo.create") needs ServeBuyers => DOOR_UNDO;
+    POST   "/v1/performances/{id}/door/undo"                      Id       Staff(EditOrders)           Usual Small Api  1 Never  NoStore Change("performances.door.undo.create") needs ServeBuyers => DOOR_UNDO;
     GET    "/v1/offices/{id}/door/counts"                         Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_DOOR_COUNTS;
     GET    "/v1/offices/{id}/door/manifests"                      Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Off    => OFFICE_DOOR_MANIFESTS;
     GET    "/v1/offices/{id}/door/names"                          Id       Staff(ManageBoxOffice)      Usual Small Api  1 Never  NoStore Read("performances.door.names.view") => OFFICE_DOOR_NAMES;

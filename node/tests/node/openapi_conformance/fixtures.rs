@@ -142,7 +142,7 @@ impl ApiFixture {
             ("id", "halls") => self.hall["id"].clone(),
             ("id", "performances")
                 if path.contains("seats")
-                    || ["holds", "kills", "guests"].iter().any(|end| path.ends_with(end)) =>
+                    || ["holds", "kills", "guests", "capacity"].iter().any(|end| path.ends_with(end)) =>
             {
                 json!(self.show.performance.to_string())
             }
@@ -190,6 +190,8 @@ impl ApiFixture {
             "SeatWish" | "SeatWish/seat" | "SeatWish/id" => seats[2]["id"].clone(),
             "Selection" | "HoldForm" => json!({"seats": [seats[2]["id"]]}),
             "CompForm" => json!({"seats": [seats[5]["id"]], "email": "ada@example.com", "reason": "Press"}),
+            "GuestErasureForm" => json!({"email": "nobody@example.com"}),
+            "ScanResetForm" => json!({"before": "2000-01-01T00:00:00Z"}),
             "GuestListForm" => json!({"guests": [self.nth_value("GuestForm", 0)]}),
             "CardProductForm" => gift_card_product(),
             "Basket" => json!({"holds": [self.nth_value("BasketHold", 0)], "payment": {"method": "card_ok"}}),

@@ -69,6 +69,11 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("RepetitionForm", "the days and times must exist, be in order, and include one of the weekdays"),
     ("RepetitionInterval/first_time", "the times must exist and be in order"),
     ("RepetitionInterval/last_time", "the times must exist and be in order"),
+    ("CapacityForm/capacity", "must cover the sold and held tickets"),
+    ("CapacityForm/withheld", "must fit beside the sold and held tickets"),
+    ("EventCapacityForm/capacity", "must cover the sold and held tickets"),
+    ("EventCapacityForm/withheld", "must fit beside the sold and held tickets"),
+    ("GuestListForm/text", "each line must name a guest"),
     ("BestWish/concessions", "one is needed per ticket"),
     ("Drawing/size", "everything must fit on the canvas"),
     ("Drawing/bowls", "bowls must not overlap"),
@@ -98,7 +103,10 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
 
 /// Fields that name something that must exist. A well-formed value may be rejected, but unlike with
 /// `SCHEMA_EXCEPTIONS`, a server error or an accepted malformed value still fails the test.
-const LOOKUP_FIELDS: [&str; 8] = [
+const LOOKUP_FIELDS: [&str; 11] = [
+    "CapacityForm/area",
+    "EventCapacityForm/area",
+    "EventCapacityForm/performance_ids",
     "GuestListForm/area",
     "GuestListForm/section",
     "PerformanceForm/price_list",

@@ -351,7 +351,7 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ),
         (
             "GuestForm",
-            json!({"name": non_blank_line(bookings::NAME_CHARS_MAX), "quantity": places(), "email": email_constraint()}),
+            json!({"name": non_blank_text(bookings::NAME_CHARS_MAX), "quantity": places(), "email": email_constraint()}),
         ),
         ("InvoiceWriteOff", json!({"reason": non_blank_line(bookings::REASON_CHARS_MAX)})),
         ("BillingDocumentRequest", json!({"billing_address": optional_text(MAX_ANSWER_CHARS)})),

@@ -92,7 +92,8 @@ impl Place {
             | Self::EventApi
             | Self::EventSeatsApi => vec![sold_out, wheelchair, count, from],
             Self::HomeCard | Self::Storefront => vec![sold_out, wheelchair, from],
-            Self::EventHeading | Self::Package | Self::Exchange => vec![sold_out, wheelchair],
+            Self::EventHeading | Self::Package => vec![sold_out, wheelchair],
+            Self::Exchange => vec![sold_out, wheelchair, count],
             Self::QueueApi | Self::WaitingRoom => vec![sold_out, count, from],
             Self::JsonLd => vec![sold_out, from],
             Self::SeatPage | Self::Export | Self::WaitlistForm | Self::Notifier => vec![sold_out],
