@@ -116,6 +116,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-waitlist", path: ({ performance }) => `/organizer/performances/${performance}/waitlist` },
   { name: "organizer-documents", path: ({ venue }) => `/organizer/venues/${venue}/documents` },
   { name: "organizer-capacity", path: async (world) => `/organizer/performances/${await world.standing()}/capacity` },
+  { name: "organizer-hall-capacity", path: async (world) => `/organizer/halls/${await world.standingHall()}/capacity` },
   { name: "organizer-kills", path: ({ performance }) => `/organizer/performances/${performance}/kills`, ready: "[data-testid=kills][data-ready=true]" },
   { name: "organizer-analytics", path: () => "/organizer/analytics" },
   { name: "organizer-event-analytics", path: ({ event }) => `/organizer/analytics?event=${event}` },
@@ -235,6 +236,9 @@ export async function furnish(node) {
     async standing() {
       standing ??= await putStandingOnSale(await signedIn(node, "organizer"), performance.venue.id);
       return standing;
+    },
+    async standingHall() {
+      return (await guest("GET", `/v1/performances/${await this.standing()}`)).hall.id;
     },
     /** Seats kept for the customer: a hold is short, so another one is made in time. */
     async checkout() {

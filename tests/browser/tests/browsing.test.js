@@ -41,10 +41,10 @@ test("day tabs work without scripts, and Back keeps the day", async () => {
   await page.goto(film);
   const [times, heading] = [page.locator(".showing:visible"), page.locator(".day:visible h3")];
   assert.equal(await times.count(), 3);
-  const last = page.getByRole("radio").last();
-  const day = await last.getAttribute("aria-label");
-  assert.notEqual(await heading.innerText(), day);
-  await last.check();
+  const first = await heading.innerText();
+  await page.getByTestId("day-tab").last().click();
+  const day = await heading.innerText();
+  assert.notEqual(day, first);
   await times.first().click();
   await page.waitForURL(/performances/);
   await page.goBack();
