@@ -353,7 +353,7 @@ test("a theater with a hall publishes six performances with two ticket types and
   });
 
   await t.test("renews the series from its link, in one page", async () => {
-    await enterSeries(page, "Next Thursdays", [...await schedule("The Bear", 200), ...await schedule("The Proposal", 207)]);
+    await enterSeries(page, "Next Thursdays", [...await schedule("The Bear", 200), ...await schedule("The Proposal", 207), ...await schedule("The Wedding", 214)]);
     await field(page, "Keep seats for subscribers of").selectOption({ label: "Thursdays" });
     await fill(page, { "Renewal deadline": `${day(100)}T18:00` });
     await follow(page, "Save");
