@@ -228,10 +228,12 @@ impl PreviewView {
                     )
                 },
             ),
-            tag: match status {
-                LineStatus::New => "good",
-                _ if status.is_invalid() => "bad",
-                _ => "",
+            tag: if status == LineStatus::New {
+                "good"
+            } else if status.is_invalid() {
+                "bad"
+            } else {
+                ""
             },
         });
         let names = ["guests", "place", "reason"].into_iter().filter(|_name| is_ready);
