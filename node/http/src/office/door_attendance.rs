@@ -15,7 +15,7 @@ use super::door_manifest::run_blocking_read;
 use super::fields::RequestLanguage;
 use super::staff::{StaffCredentials, StaffPermission};
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Id, Json, PagedList};
+use crate::extract::{Id, IdempotencyKey, Json, PagedList};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
 use crate::{App, Problem, routes};
@@ -116,6 +116,7 @@ struct ScanResetBody {
 async fn undo_scans(
     Id(id): Id<PerformanceId>,
     context: RequestContext,
+    _key: IdempotencyKey,
     Json(form): Json<ScanResetForm>,
 ) -> Result<axum::Json<ScanResetBody>, Problem> {
     let before_ms = form.before.map(|before| u64::try_from(before.as_millisecond()).unwrap_or(0));
