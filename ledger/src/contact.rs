@@ -1,7 +1,7 @@
 //! A customer's phone number, postal address and staff note. Requires feature level 21.
 //!
-//! There is no record of a person. The details are stored with orders, renewals and reservations, and a reader
-//! [merges](ContactDetails::merge) those that have the same e-mail address. Only staff and imports set them.
+//! They are stored with a [customer](crate::customers). Below feature level 22, orders, renewals and reservations have
+//! copies, which a reader [merges](ContactDetails::merge). Only staff and imports set them.
 
 use marquee_schema::Stored;
 use serde::Deserialize;

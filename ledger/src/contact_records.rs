@@ -6,10 +6,10 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::contact::{ContactDetails, ContactInput};
+use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::office::rows::{OfficeRows, group_scope};
-use crate::office::till::Reservation;
 use crate::order::{Buyer, Order};
 use crate::order_extension::OrderExtension;
 use crate::packages::{KeptDate, Package, PackageSale, Renewal, RenewalStatus};
@@ -28,6 +28,9 @@ pub enum CustomerRecord {
     /// A renewal, for its subscriber.
     #[stored(since = 21, fields = 2)]
     Renewal(PackageId, RenewalId),
+    /// An open reservation.
+    #[stored(since = 22, fields = 2)]
+    Reservation(PerformanceId, HoldId),
 }
 
 /// Arguments of [`ExtendedCommand::CorrectContact`](crate::ExtendedCommand::CorrectContact).
@@ -64,7 +67,14 @@ impl CustomerRecord {
         match self {
             Self::Order(id) => id.partition(),
             Self::Renewal(package, _id) => package.partition(),
+            Self::Reservation(performance, _id) => performance.partition(),
         }
+    }
+
+    /// Returns the id if the record is an order.
+    #[must_use]
+    pub const fn order(self) -> Option<OrderId> {
+        if let Self::Order(id) = self { Some(id) } else { None }
     }
 }
 
@@ -77,7 +87,8 @@ impl ContactCorrection {
 }
 
 impl Buyer {
-    /// Returns whether the buyer is known, and has this e-mail address or likewise none.
+    /// Returns whether the buyer is known, and has this e-mail address or likewise none. It shows that one record still
+    /// has its buyer, and does not decide which [customer](crate::customers) that is.
     pub(crate) fn is_customer(&self, email: &str) -> bool {
         self.is_identified() && self.email.to_lowercase() == email.to_lowercase()
     }
@@ -130,6 +141,7 @@ impl LinkedRecords {
                     linked.contact.merge(&renewal.contact);
                     linked.renewals.push(renewal);
                 }
+                CustomerRecord::Reservation(..) => {}
             }
         }
         Ok(linked)
@@ -152,26 +164,21 @@ fn links_of_set(rows: &impl OfficeRows, sale: &PackageSale) -> Result<Vec<Custom
     Ok(links)
 }
 
-/// Returns the details of a reservation. They are empty for any other hold.
-pub(crate) fn read_hold_contact(
-    rows: &impl OfficeRows,
-    performance: PerformanceId,
-    id: HoldId,
-) -> Result<ContactDetails, FatalError> {
-    let mut contact = ContactDetails::default();
-    if let Some(reservation) = rows.one::<Reservation>(performance.0, id.0)? {
-        contact.enter(&ContactInput::filled(&reservation.phone, "", ""), id.millis());
-        contact.merge(&rows.one(performance.0, id.0)?.unwrap_or_default());
-    }
-    Ok(contact)
-}
-
 /// Each query fails on a storage error or a corrupt record.
 impl Reader<'_> {
     /// Returns the orders and renewals that belong with `record` and have this e-mail address. A customer without an
     /// e-mail address has no others.
     pub fn linked_records(&self, record: CustomerRecord, email: &str) -> Result<LinkedRecords, FatalError> {
-        self.with_office_table(|rows| LinkedRecords::read(rows, &|id| self.order(id), vec![record], email))
+        let mut linked = self
+            .with_office_table(|rows| LinkedRecords::read(rows, &|id| self.order(id), vec![record], email))?;
+        for order in &linked.orders {
+            linked.contact.merge(&self.order_extension(order.id)?.contact);
+        }
+        for renewal in &mut linked.renewals {
+            *renewal = self.with_customers_details(renewal.clone())?;
+            linked.contact.merge(&renewal.contact);
+        }
+        Ok(linked)
     }
 
     /// Returns the details of a reservation.
@@ -180,6 +187,6 @@ impl Reader<'_> {
         performance: PerformanceId,
         id: HoldId,
     ) -> Result<ContactDetails, FatalError> {
-        self.with_office_table(|rows| read_hold_contact(rows, performance, id))
+        self.contact_of(CustomerRecord::Reservation(performance, id))
     }
 }

@@ -19,11 +19,15 @@ use crate::commerce::{
 };
 use crate::contact::{ContactInput, InvalidContact};
 use crate::contact_records::ContactCorrection;
+use crate::customers::{
+    AccountEmailChange, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRefusal,
+};
 use crate::discarded::{DiscardedCommand, DiscardedRefusal};
 use crate::documents::{InvoiceRequest, MissingContent};
 use crate::guest_list::GuestAddition;
 use crate::ids::{
-    AccountId, AllotmentId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId,
+    AccountId, AllotmentId, CustomerId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PackageId,
+    PerformanceId,
 };
 use crate::imported_orders::{ImportBatch, ImportKey, ImportRecord, ImportRefusal, RowVerdict};
 use crate::lost_payments::RecoveryCommand;
@@ -277,6 +281,23 @@ pub enum ExtendedCommand {
     /// Replaces a customer's contact details, and counts the changed records.
     #[stored(since = 21)]
     CorrectContact(Box<ContactCorrection>),
+    /// Like [`WithContact`](Self::WithContact), for a customer that the clerk picked. They provide an empty name and e-mail
+    /// address.
+    #[stored(since = 22, fields = 3)]
+    WithCustomer {
+        /// The command that reserves or sells.
+        command: Box<Command>,
+        /// A customer of the performance's seller and venue.
+        customer: CustomerId,
+        /// The details to replace.
+        contact: ContactInput,
+    },
+    /// Changes, merges or erases a [customer](crate::customers).
+    #[stored(since = 22)]
+    Customer(Box<CustomerCommand>),
+    /// Gives an account's records at a venue its new e-mail address. Idempotent.
+    #[stored(since = 22)]
+    ChangeAccountEmail(Box<AccountEmailChange>),
 }
 
 impl ExtendedCommand {
@@ -308,8 +329,12 @@ impl ExtendedCommand {
             Self::NameTickets(change) => Some(change.venue),
             Self::MoveSubscriber(request) => Some(request.order.partition()),
             Self::TransferTickets(transfer) => Some(transfer.order.partition()),
-            Self::WithCampaign { command, .. } | Self::WithContact { command, .. } => command.partition(),
+            Self::WithCampaign { command, .. }
+            | Self::WithContact { command, .. }
+            | Self::WithCustomer { command, .. } => command.partition(),
             Self::CorrectContact(correction) => Some(correction.venue),
+            Self::Customer(command) => Some(command.venue()),
+            Self::ChangeAccountEmail(change) => Some(change.venue),
             Self::Order(placement) => Some(placement.seats.partition()),
             Self::JoinHolds { holds, .. } => holds.first().map(|(hold, _secret)| hold.partition()),
             Self::OrderHolds(request) => request.holds.first().map(|entry| entry.hold.partition()),
@@ -356,6 +381,9 @@ impl ExtendedCommand {
             | Self::TradeAtTill(_)
             | Self::WithContact { .. }
             | Self::CorrectContact(_)
+            | Self::WithCustomer { .. }
+            | Self::Customer(_)
+            | Self::ChangeAccountEmail(_)
             | Self::DecideMove { .. }
             | Self::OfferCards { .. }
             | Self::HoldCards(_)
@@ -388,6 +416,9 @@ impl ExtendedCommand {
     pub fn erasure_to_repeat(&self) -> Option<Self> {
         match self {
             Self::Package(command) => matches!(command.action, PackageAction::Erase(_)).then(|| self.clone()),
+            Self::Customer(command) => {
+                matches!(command.action, CustomerAction::Erase { .. }).then(|| self.clone())
+            }
             Self::NameTickets(change) => change.erasures().map(Box::new).map(Self::NameTickets),
             Self::WithCreator { .. }
             | Self::Order(_)
@@ -408,6 +439,8 @@ impl ExtendedCommand {
             | Self::TradeAtTill(_)
             | Self::WithContact { .. }
             | Self::CorrectContact(_)
+            | Self::WithCustomer { .. }
+            | Self::ChangeAccountEmail(_)
             | Self::DecideMove { .. }
             | Self::OfferCards { .. }
             | Self::HoldCards(_)
@@ -474,6 +507,9 @@ pub enum ExtendedOutcome {
     /// The balance of each card that was written off.
     #[stored(since = 21)]
     CardsWrittenOff(Vec<Money>),
+    /// See [`CustomerOutcome`].
+    #[stored(since = 22)]
+    Customer(CustomerOutcome),
 }
 
 /// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.
@@ -557,6 +593,10 @@ pub enum ExtendedRefusal {
     #[error(transparent)]
     #[stored(since = 21)]
     Contact(InvalidContact),
+    /// See [`CustomerRefusal`].
+    #[error(transparent)]
+    #[stored(since = 22)]
+    Customer(CustomerRefusal),
     /// See [`NamingRefusal`].
     #[error(transparent)]
     #[stored(since = 22)]

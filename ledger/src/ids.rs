@@ -138,6 +138,7 @@ id!(/** Id of a subscriber's renewal. It is looked up within its package. */ Ren
 id!(/** Id of a hold: seats reserved for one customer until an expiry time. */ HoldId, "hld");
 id!(/** Id of an order. */ OrderId, "ord");
 id!(/** Id of a gift card, credit or pass. The owner field is the venue's number. */ CardId, "crd");
+id!(/** Id of a seller's customer at a venue. The owner field is the venue's number. */ CustomerId, "cus");
 id!(/** Id of an import of orders. It is looked up within its seller and venue. */ ImportId, "imp");
 id!(/** Id of a ticket: its order's id plus an ordinal. */ TicketId, "tkt");
 id!(/** Id of a user account. The owner field is the account shard. */ AccountId, "acc");

@@ -181,6 +181,9 @@ pub const CARD_INVOICES: Level = Level(21);
 /// From this feature level on, orders and renewals store [contact details](crate::contact).
 pub const CONTACT_DETAILS: Level = Level(21);
 
+/// From this feature level on, those details are stored once, with a [customer](crate::customers).
+pub const CUSTOMERS: Level = Level(22);
+
 /// From this feature level on, a payment link can cover a till's basket, and each attempt to pay a link has its own
 /// secret.
 pub const BASKET_LINKS: Level = Level(21);

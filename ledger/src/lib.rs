@@ -80,6 +80,7 @@ pub mod comps;
 pub mod connected_charge;
 pub mod contact;
 pub mod contact_records;
+pub mod customers;
 pub mod debts;
 pub mod discarded;
 pub mod documents;
@@ -153,8 +154,8 @@ pub use error::FatalError;
 pub use extended::{ExtendedAnswer, ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use hold::Hold;
 pub use ids::{
-    AccountId, AllotmentId, ConversationId, EventId, HallId, HoldId, OfficeId, OrderId, OrganizationId,
-    PackageId, PerformanceId, PriceListId, RenewalId, TicketId, TillId, VenueId,
+    AccountId, AllotmentId, ConversationId, CustomerId, EventId, HallId, HoldId, OfficeId, OrderId,
+    OrganizationId, PackageId, PerformanceId, PriceListId, RenewalId, TicketId, TillId, VenueId,
 };
 pub use journal::Journal;
 pub use layout::Layout;

@@ -9,8 +9,9 @@ use serde::Deserialize;
 use crate::attendees::Attendees;
 use crate::commerce::PurchaseCancellation;
 use crate::contact::ContactDetails;
+use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
-use crate::ids::{OfficeId, OrderId};
+use crate::ids::{CustomerId, OrderId};
 use crate::packages::{MovedSeats, PackageSale};
 use crate::read::Reader;
 
@@ -33,7 +34,8 @@ pub struct OrderExtension {
     #[stored(since = 21)]
     #[serde(default)]
     pub is_subscription_ended: bool,
-    /// The details that staff or an import entered for the buyer. A checkout cannot set them.
+    /// The details that staff or an import entered for the buyer. A checkout cannot set them. An order with a
+    /// `customer` stores none, and [`Reader::order_extension`] fills in theirs unless the order has another payer.
     #[stored(since = 21)]
     #[serde(default)]
     pub contact: ContactDetails,
@@ -46,6 +48,10 @@ pub struct OrderExtension {
     #[stored(since = 22)]
     #[serde(default)]
     pub attendees: Attendees,
+    /// The customer that the order is linked to, whoever paid. A checkout cannot set it.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub customer: Option<CustomerId>,
 }
 
 impl OrderExtension {
@@ -59,6 +65,7 @@ impl OrderExtension {
         contact: ContactDetails::EMPTY,
         moved_seats: None,
         attendees: Attendees::NONE,
+        customer: None,
     };
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -76,6 +83,7 @@ impl OrderExtension {
             contact: _,
             moved_seats: _,
             attendees: _,
+            customer: _,
         } = input;
         Self {
             taken_by: self.taken_by.or(taken_by),
@@ -96,11 +104,13 @@ impl OrderExtension {
             contact,
             moved_seats: _,
             attendees: _,
+            customer,
         } = self;
         clear(card_message, true);
         clear(&mut contact.note.text, true);
         if erases_buyer {
             *contact = ContactDetails::default();
+            *customer = None;
         }
         if let Some(name) = taken_by {
             clear(name, false);
@@ -118,8 +128,9 @@ impl OrderExtension {
             contact,
             moved_seats: _,
             attendees: _,
+            customer,
         } = self;
-        Self { taken_by, package, contact, ..Self::default() }
+        Self { taken_by, package, contact, customer, ..Self::default() }
     }
 
     /// Returns the fields that another history adopts. That history may have erased the buyer, so they must not
@@ -134,6 +145,7 @@ impl OrderExtension {
             contact: _,
             moved_seats,
             attendees: _,
+            customer: _,
         } = self;
         Self { taken_by, package, is_subscription_ended, moved_seats, ..Self::default() }
     }
@@ -145,6 +157,13 @@ impl Reader<'_> {
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn order_extension(&self, id: OrderId) -> Result<OrderExtension, FatalError> {
-        Ok(self.read_office_record(OfficeId::for_venue(id.partition()).0, id.0)?.unwrap_or_default())
+        let mut extension = self.stored_extension(id)?;
+        if let Some(customer) = extension.customer
+            && let Some(customer) = self.customer(customer)?
+            && self.stored_order(id)?.is_none_or(|order| customer.owns(&order.buyer))
+        {
+            extension.contact = customer.contact;
+        }
+        Ok(extension)
     }
 }

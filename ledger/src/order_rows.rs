@@ -12,6 +12,8 @@ use crate::bank_transfer::{PaymentEvent, PaymentEvents};
 use crate::campaigns::Campaign;
 use crate::cards::Card;
 use crate::contact::ContactDetails;
+use crate::customers::Customer;
+use crate::customers::identity::CustomerRows;
 use crate::documents::{InvoiceRequest, WaitingInvoice};
 use crate::error::FatalError;
 use crate::ids::{OfficeId, OrderId};
@@ -65,6 +67,9 @@ pub struct OrderRows {
     #[stored(since = 22)]
     #[serde(default)]
     pub(crate) attendees: Attendees,
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub(crate) customer: Option<Box<Customer>>,
 }
 
 impl Reader<'_> {
@@ -79,10 +84,11 @@ impl Reader<'_> {
         answer_changes.iter_mut().for_each(|change| change.reason.clear());
         let funded = self.order(id)?.map(|order| self.cards_of_purchase(&order, 0)).transpose()?;
         let cards = funded.into_iter().flatten().map(|state| state.card);
-        let extension = self.order_extension(id)?;
+        let extension = self.stored_extension(id)?;
         Ok(OrderRows {
             cards: cards.filter(|card| card.order == Some(id)).collect(),
             answer_changes,
+            customer: self.customer_to_adopt(id)?,
             contact: extension.contact.clone(),
             attendees: extension.attendees.clone(),
             extension: extension.for_adoption(),

@@ -19,9 +19,10 @@ use serde::Deserialize;
 
 use crate::cards::{Card, CardEvent, CardOfCode, CardOrigin, history_key};
 use crate::commerce::Transaction;
+use crate::customers::Customer;
 use crate::documents::Document;
 use crate::error::FatalError;
-use crate::ids::{CardId, OrderId, PerformanceId, TicketId};
+use crate::ids::{CardId, CustomerId, OrderId, PerformanceId, TicketId};
 use crate::imported_orders::records::is_touched;
 use crate::office::rows::{BranchOrder, OfficeRecord, at_go_live};
 use crate::office::till::Receipt;
@@ -54,6 +55,9 @@ pub enum RemovalStep {
     /// Books these imported cards again. Must follow the deletion of the office rows.
     #[stored(since = 20)]
     Cards(Vec<CardId>),
+    /// Deletes those of these customers that no import has a record of. Must follow the deletion of the office rows.
+    #[stored(since = 22)]
+    Customers(Vec<CustomerId>),
 }
 
 /// The counts of the records that a removal deletes, and of the orders that it keeps.
@@ -161,6 +165,7 @@ impl Reader<'_> {
         }
         let mut keys = Vec::new();
         let mut cards = BTreeMap::new();
+        let mut customers = Vec::new();
         for row in state.open_table(names.offices())?.iter()? {
             let (key, bytes) = row?;
             let (scope, item) = split_pair(key.value());
@@ -174,6 +179,7 @@ impl Reader<'_> {
             if !is_kept {
                 keys.push((scope, item));
             }
+            customers.extend((kind == Customer::KIND).then_some(CustomerId(item)));
             sales.branch_sales += u64::from(kind == BranchOrder::KIND);
             sales.receipts += u64::from(kind == Receipt::KIND);
             sales.transactions += u64::from(kind == Transaction::KIND);
@@ -181,6 +187,7 @@ impl Reader<'_> {
             sales.cards += u64::from(kind == Card::KIND && !is_kept);
         }
         steps.extend(keys.chunks(STEP_ROWS as usize).map(|keys| RemovalStep::OfficeRows(keys.to_vec())));
+        steps.extend(customers.chunks(STEP_ROWS as usize).map(|ids| RemovalStep::Customers(ids.to_vec())));
         let cards: Vec<CardId> = cards.into_values().collect();
         sales.kept_cards += cards.len() as u64;
         steps.extend(cards.chunks(STEP_ROWS as usize).map(|ids| RemovalStep::Cards(ids.to_vec())));

@@ -12,6 +12,7 @@ use redb::{ReadableTable, Table, WriteTransaction};
 use crate::accounting::{JournalEntry, JournalRow};
 use crate::campaigns::CampaignOrder;
 use crate::commerce::{StatementEntry, Transaction};
+use crate::customers::Customer;
 use crate::error::FatalError;
 use crate::ids::{EventId, HoldId, OrderId, OrganizationId, PerformanceId, TicketId};
 use crate::imported_orders::OldBarcode;
@@ -99,6 +100,8 @@ pub enum SourceRow {
     OrderExtension(OrderId, Box<OrderExtension>),
     /// A subscriber's renewal.
     Renewal(Box<Renewal>),
+    /// A seller's customer.
+    Customer(Box<Customer>),
     /// An order's note for door staff.
     DoorNote(PerformanceId, OrderId, Box<DoorNote>),
     /// The entries and exits of a ticket.
@@ -151,6 +154,9 @@ impl SourceRow {
             }
             [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&Renewal::KIND) => {
                 Self::Renewal(Box::new(record::decode(bytes)?))
+            }
+            [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&Customer::KIND) => {
+                Self::Customer(Box::new(record::decode(bytes)?))
             }
             [OFFICES, key @ ..] if key.get(KIND_POSITION) == Some(&DoorNote::KIND) => {
                 let (performance, order) = performance_and_item(key)?;
@@ -215,6 +221,7 @@ impl SourceRow {
             | Self::OldBarcode(_)
             | Self::Reservation(_)
             | Self::Renewal(_)
+            | Self::Customer(_)
             | Self::DoorNote(..)
             | Self::Scans { .. }
             | Self::Statement { .. } => None,
@@ -237,6 +244,7 @@ fn is_source(table: u8, key: &[u8]) -> bool {
                 | Reservation::KIND
                 | OrderExtension::KIND
                 | Renewal::KIND
+                | Customer::KIND
                 | DoorNote::KIND
                 | TicketAttendance::KIND
         )

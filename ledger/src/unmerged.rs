@@ -7,8 +7,9 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::cards::{Card, CardEvent};
+use crate::customers::CustomerChange;
 use crate::error::FatalError;
-use crate::ids::{CardId, OfficeId, PackageId, RenewalId};
+use crate::ids::{CardId, CustomerId, OfficeId, PackageId, RenewalId};
 use crate::money::Money;
 use crate::read::Reader;
 
@@ -22,6 +23,9 @@ pub enum UnmergedRecord {
     /// The renewals of a series' imported subscribers, each with the time at which its contact details were last entered.
     #[stored(since = 21, fields = 2)]
     Subscribers(PackageId, Vec<(RenewalId, u64)>),
+    /// The changes to a customer, each with its time in Unix milliseconds.
+    #[stored(since = 22, fields = 2)]
+    Customer(CustomerId, Vec<(CustomerChange, u64)>),
 }
 
 /// The state of a card in one history.
@@ -66,6 +70,9 @@ pub enum RecordDifference {
     /// The subscribers of a series whose details are outdated, each with the time of the lost entry.
     #[stored(since = 21, fields = 2)]
     Subscribers(PackageId, Vec<(String, u64)>),
+    /// The changes to a customer that staff have not repeated.
+    #[stored(since = 22, fields = 2)]
+    Customer(CustomerId, Vec<(CustomerChange, u64)>),
 }
 
 impl CardVersion {
@@ -78,12 +85,13 @@ impl CardVersion {
 }
 
 impl UnmergedRecord {
-    /// Returns the id of the card or the series, as text.
+    /// Returns the id of the card, the series or the customer, as text.
     #[must_use]
     pub fn id(&self) -> String {
         match self {
             Self::Card(card, _) => card.id.to_string(),
             Self::Subscribers(package, _) => package.to_string(),
+            Self::Customer(id, _) => id.to_string(),
         }
     }
 
@@ -93,17 +101,18 @@ impl UnmergedRecord {
         match self {
             Self::Card(card, _) => card.id.partition(),
             Self::Subscribers(package, _) => package.partition(),
+            Self::Customer(id, _) => id.partition(),
         }
     }
 }
 
 impl Reader<'_> {
-    /// Returns the records of a venue that changed at or after `since_ms`. Reads all of its cards and renewals.
+    /// Returns the records of a venue that changed at or after `since_ms`. Reads all of its cards, renewals and customers.
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt record.
     pub fn unmerged_records(&self, venue: u32, since_ms: u64) -> Result<Vec<UnmergedRecord>, FatalError> {
-        let mut records = Vec::new();
+        let mut records = self.unmerged_customers(venue, since_ms)?;
         for card in self.cards(venue, None, usize::MAX)? {
             let version = self.card_version(&card, since_ms)?;
             if !version.changes.is_empty() {
@@ -135,6 +144,10 @@ impl Reader<'_> {
     pub fn compare_record(&self, record: &UnmergedRecord) -> Result<Option<RecordDifference>, FatalError> {
         match record {
             UnmergedRecord::Card(other, since_ms) => self.compare_card_version(other.clone(), *since_ms),
+            UnmergedRecord::Customer(id, changes) => {
+                let missing = self.missing_customer_changes(*id, changes)?;
+                Ok((!missing.is_empty()).then_some(RecordDifference::Customer(*id, missing)))
+            }
             UnmergedRecord::Subscribers(package, renewals) => {
                 let mut outdated = Vec::new();
                 for (id, at_ms) in renewals {

@@ -24,6 +24,7 @@
 //! | `recovery` | orders and money that a restore or a diverged replica lost |
 //! | `migration` | moving venues between groups |
 //! | `legacy` | the frozen money rules of lower feature levels |
+//! | `customers` | the record of each customer, and its links |
 //! | `commit` | writing the money of a purchase |
 //! | `state_updates` | state updates shared by several commands |
 //!
@@ -35,6 +36,7 @@ mod after_sales;
 mod books;
 mod checkout;
 mod commit;
+mod customers;
 mod gift_cards;
 mod holds;
 mod imports;
@@ -577,7 +579,16 @@ impl LedgerEntry<'_> {
                 self.place_order(&placement).map(from_base)
             }
             ExtendedCommand::WithContact { command, contact } => {
-                self.apply_with_contact(command, contact).map(from_base)
+                self.apply_with_contact(command, None, contact).map(from_base)
+            }
+            ExtendedCommand::WithCustomer { command, customer, contact } => {
+                self.apply_with_contact(command, Some(*customer), contact).map(from_base)
+            }
+            ExtendedCommand::Customer(command) => {
+                self.apply_customer_command(command).map(ExtendedOutcome::Customer).map(Ok)
+            }
+            ExtendedCommand::ChangeAccountEmail(change) => {
+                self.change_account_email(change).map(ExtendedOutcome::Customer).map(Ok)
             }
             ExtendedCommand::CorrectContact(correction) => self.correct_contact(correction).map(from_base),
             ExtendedCommand::Order(placement) => self.place_order(placement).map(from_base),

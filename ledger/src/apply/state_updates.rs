@@ -9,6 +9,7 @@ use crate::basket::JoinedHold;
 use crate::change::{Change, OrderNotice, OutboxTask, SeatStatus, SellerEvent, TicketNotice};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::contact::ContactDetails;
+use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::hold::{CustomerKey, Hold};
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, pack};
@@ -119,9 +120,12 @@ impl LedgerEntry<'_> {
         extension: &OrderExtension,
     ) -> Result<(), FatalError> {
         let office = OfficeId::for_venue(id.partition()).0;
-        if self.load_extension(id)? == *extension {
-            Ok(())
-        } else if extension.is_empty() {
+        let stored = self.load_extension(id)?;
+        if stored == *extension {
+            return Ok(());
+        }
+        self.update_links(CustomerRecord::Order(id), stored.customer, extension.customer)?;
+        if extension.is_empty() {
             self.tables.offices.delete_record::<OrderExtension>(office, id.0)
         } else {
             self.tables.offices.put_record(office, id.0, extension)
@@ -148,6 +152,7 @@ impl LedgerEntry<'_> {
             self.tables.offices.delete_record::<JoinedHold>(hold.performance.office().0, id.0)?;
         }
         if hold.holder == RESERVATION_HOLDER {
+            self.set_link(CustomerRecord::Reservation(hold.performance, id), None)?;
             self.tables.offices.delete_record::<Reservation>(hold.performance.0, id.0)?;
             if self.level >= levels::CONTACT_DETAILS {
                 self.tables.offices.delete_record::<ContactDetails>(hold.performance.0, id.0)?;

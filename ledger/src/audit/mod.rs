@@ -21,6 +21,7 @@
 //! reported as readable text. An [`IncrementalCheck`] runs a subset of the checks incrementally.
 
 mod accounting;
+mod customers;
 mod documents;
 mod gift_cards;
 mod hash_chain;

@@ -1,15 +1,19 @@
 //! Verifies the till, door and allotment invariants listed in [`office`](crate::office).
 
-use super::{Findings, Scope, documents, imported_orders, packages, stock, waitlists};
+use super::{Findings, Scope, customers, documents, imported_orders, packages, stock, waitlists};
+use crate::contact_records::CustomerRecord;
+use crate::customers::Customer;
+use crate::customers::rows::{CustomerLink, CustomerOfEmail, ReservationCustomer};
 use crate::documents::{Document, OrderDocuments};
 use crate::error::FatalError;
-use crate::ids::{AllotmentId, OfficeId, OrderId, PerformanceId, TillId};
+use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TillId};
 use crate::imported_orders::OldBarcode;
 use crate::imported_orders::records::OrderOrigin;
 use crate::migration::venue_from_key;
 use crate::office::door::Visitors;
 use crate::office::rows::{OfficeRecord, OpenAllotment};
 use crate::office::till::{ReceiptEvent, Session, Till};
+use crate::order_extension::OrderExtension;
 use crate::packages::{Package, Renewal};
 use crate::read::Reader;
 use crate::record;
@@ -35,6 +39,11 @@ pub(super) fn check(
             | Document::KIND
             | OrderDocuments::KIND
             | Renewal::KIND
+            | Customer::KIND
+            | CustomerLink::KIND
+            | CustomerOfEmail::KIND
+            | ReservationCustomer::KIND
+            | OrderExtension::KIND
             | Stock::KIND
             | OrderOrigin::KIND
             | OldBarcode::KIND
@@ -59,7 +68,32 @@ pub(super) fn check(
                 &record::decode(bytes.value())?,
             ),
             Package::KIND => Ok(packages::check_shares(&record::decode(bytes.value())?)),
-            Renewal::KIND => packages::check_renewal(ledger, &record::decode(bytes.value())?),
+            Renewal::KIND => {
+                let renewal: Renewal = record::decode(bytes.value())?;
+                let linked = CustomerRecord::Renewal(renewal.package, renewal.id);
+                Ok(packages::check_renewal(ledger, &renewal)?.or(customers::check_record(
+                    ledger,
+                    linked,
+                    renewal.customer,
+                )?))
+            }
+            OrderExtension::KIND => {
+                let extension: OrderExtension = record::decode(bytes.value())?;
+                customers::check_record(ledger, CustomerRecord::Order(OrderId(item)), extension.customer)
+            }
+            ReservationCustomer::KIND => {
+                let ReservationCustomer(id) = record::decode(bytes.value())?;
+                customers::check_record(
+                    ledger,
+                    CustomerRecord::Reservation(PerformanceId(scope), HoldId(item)),
+                    Some(id),
+                )
+            }
+            Customer::KIND => customers::check_customer(ledger, item, &record::decode(bytes.value())?),
+            CustomerLink::KIND => customers::check_link(ledger, item, &record::decode(bytes.value())?),
+            CustomerOfEmail::KIND => {
+                customers::check_email_entry(ledger, item, &record::decode(bytes.value())?)
+            }
             Visitors::KIND => check_attendance(ledger, PerformanceId(scope)),
             Stock::KIND => stock::check(ledger, rows, PerformanceId(scope), &record::decode(bytes.value())?),
             Waitlist::KIND => waitlists::check_counts(ledger, rows, PerformanceId(item)),

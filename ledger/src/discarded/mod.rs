@@ -15,7 +15,7 @@ use crate::change::{OrderNotice, TicketNotice};
 use crate::commerce::Purchase;
 use crate::erasure::DeferredErasure;
 use crate::hold::Hold;
-use crate::ids::{AccountId, CardId, OrderId, PackageId, PerformanceId, TicketId};
+use crate::ids::{AccountId, CardId, CustomerId, OrderId, PackageId, PerformanceId, TicketId};
 use crate::money::Money;
 use crate::office::door::TicketAttendance;
 use crate::office::till::DoorNote;
@@ -36,7 +36,7 @@ pub const DISMISSAL_NOTICE: OrderNotice =
 #[stored(since = 15, fields = 2)]
 pub struct ChangeId {
     pub(crate) venue: u32,
-    /// The id of the purchase's first order, the performance, the card or the package.
+    /// The id of the purchase's first order, the performance, the card, the package or the customer.
     pub(crate) item: u128,
 }
 
@@ -144,6 +144,9 @@ pub enum Difference {
     /// Staff corrected the contact details of imported subscribers. This cannot be adopted.
     #[stored(since = 21)]
     SubscriberContact,
+    /// A customer was renamed, merged or erased, or got another e-mail address. This cannot be adopted.
+    #[stored(since = 22)]
+    Customer,
 }
 
 /// A discarded change, compared with the current state.
@@ -209,6 +212,12 @@ impl From<CardId> for ChangeId {
     }
 }
 
+impl From<CustomerId> for ChangeId {
+    fn from(customer: CustomerId) -> Self {
+        Self { venue: customer.partition(), item: customer.0 }
+    }
+}
+
 impl From<PackageId> for ChangeId {
     fn from(package: PackageId) -> Self {
         Self { venue: package.partition(), item: package.0 }
@@ -220,6 +229,7 @@ impl From<UnmergedRecord> for DiscardedChange {
         let id = match &record {
             UnmergedRecord::Card(card, _since_ms) => ChangeId::from(card.id),
             UnmergedRecord::Subscribers(package, _renewals) => ChangeId::from(*package),
+            UnmergedRecord::Customer(id, _changes) => ChangeId::from(*id),
         };
         Self { record: Some(record), ..Self::empty(id) }
     }
@@ -288,6 +298,7 @@ impl Difference {
             Self::Contact => "contact",
             Self::Card => "card",
             Self::SubscriberContact => "subscriber_contact",
+            Self::Customer => "customer",
         }
     }
 }

@@ -164,6 +164,7 @@ impl Reader<'_> {
             let difference = match record {
                 UnmergedRecord::Card(..) => Difference::Card,
                 UnmergedRecord::Subscribers(..) => Difference::SubscriberContact,
+                UnmergedRecord::Customer(..) => Difference::Customer,
             };
             differences.extend(self.compare_record(record)?.map(|_details| difference));
             return Ok(differences);
@@ -175,7 +176,7 @@ impl Reader<'_> {
             is_superseded &= stored.as_ref().is_some_and(|stored| discarded.is_superseded_by(stored));
             differences.extend(discarded.differences(stored.as_ref()));
             if let Some(stored) = &stored
-                && self.order_extension(order.id)?.contact.updated_by(&discarded.rows.contact).is_some()
+                && self.lacks_details(order.id, &discarded.rows)?
                 && stored.buyer.is_customer(&order.buyer.email)
             {
                 differences.insert(Difference::Contact);

@@ -7,7 +7,8 @@ use std::cell::Cell;
 
 use crate::error::FatalError;
 use crate::ids::{
-    AllotmentId, CardId, HallId, HoldId, OfficeId, OrderId, PackageId, PerformanceId, TicketId, TillId,
+    AllotmentId, CardId, CustomerId, HallId, HoldId, OfficeId, OrderId, PackageId, PerformanceId, TicketId,
+    TillId,
 };
 
 thread_local! {
@@ -42,6 +43,7 @@ pub(crate) fn observe_decoded_id(prefix: &'static str, id: u128) {
         OfficeId::PREFIX | TillId::PREFIX if OfficeId(id).group().is_some() => OfficeId(id).venue(),
         AllotmentId::PREFIX
         | CardId::PREFIX
+        | CustomerId::PREFIX
         | HallId::PREFIX
         | HoldId::PREFIX
         | OfficeId::PREFIX

@@ -14,6 +14,8 @@ use crate::attendees::Attendees;
 use crate::command::SeatOrArea;
 use crate::commerce::Purchase;
 use crate::contact::ContactDetails;
+use crate::customers::Customer;
+use crate::customers::identity::CustomerRows;
 use crate::erasure::{DeferredErasure, DeferredErasures};
 use crate::error::FatalError;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId, TICKETS_PER_ORDER_MAX, TicketId};
@@ -100,6 +102,9 @@ pub struct RemainingRecords {
     #[stored(since = 22)]
     #[serde(default)]
     pub(crate) attendees: Attendees,
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub(crate) customer: Option<Box<Customer>>,
 }
 
 impl SeatClaim {
@@ -190,7 +195,7 @@ impl Reader<'_> {
     pub fn remaining_records(&self, order: &Order) -> Result<RemainingRecords, FatalError> {
         let erasures =
             self.read_office_record::<DeferredErasures>(order.performance.office().0, order.id.0)?;
-        let extension = self.order_extension(order.id)?;
+        let extension = self.stored_extension(order.id)?;
         Ok(RemainingRecords {
             order: order.clone(),
             scans: self.ticket_scans(order)?,
@@ -198,6 +203,7 @@ impl Reader<'_> {
             erasures: erasures.unwrap_or_default().0,
             contact: extension.contact,
             attendees: extension.attendees,
+            customer: self.customer_to_adopt(order.id)?,
         })
     }
 }

@@ -117,6 +117,8 @@ impl Reader<'_> {
         let Some(hold) = self.hold(id)? else { return Ok(None) };
         let Some(link) = self.payment_link(hold.performance, id)? else { return Ok(None) };
         let reservation = self.read_office_record::<Reservation>(hold.performance.0, id.0)?;
+        let reservation =
+            reservation.map(|row| self.with_customers_phone(hold.performance, id, row)).transpose()?;
         let mut basket = Vec::new();
         for id in &link.holds {
             let Some(held) = self.hold(*id)? else { continue };

@@ -92,6 +92,7 @@ impl Reader<'_> {
         for (id, reservation) in
             self.read_office_records(performance.0, |id, reservation| (HoldId(id), reservation))?
         {
+            let reservation = self.with_customers_phone(performance, id, reservation)?;
             open.extend(self.hold(id)?.map(|hold| (id, reservation, hold)));
         }
         Ok(open)

@@ -28,6 +28,8 @@ use crate::card_products::HeldCardMessage;
 use crate::cards::{Card, CardEntry, CardOfCode, ReservedCards};
 use crate::commerce::{Purchase, Seller, StatementEntry, Transaction};
 use crate::contact::ContactDetails;
+use crate::customers::Customer;
+use crate::customers::rows::{CustomerLink, CustomerOfEmail, FormerCustomer, ReservationCustomer};
 use crate::discarded::DiscardedChange;
 use crate::documents::{
     Document, DocumentDetails, DocumentSeries, InvoiceRequest, OrderDocuments, WaitingInvoice,
@@ -104,6 +106,11 @@ kinds! {
     6 Remove Reservation by id; // performance, hold
     212 Remove PaymentLink by id; // performance, hold
     214 Remove ContactDetails by id; // performance, hold of a reservation
+    220 Remove ReservationCustomer by id; // performance, hold
+    221 Keep Customer by id; // own office, customer
+    222 Keep CustomerLink; // own office, `CustomerLink::item`
+    223 Keep CustomerOfEmail; // own office, `CustomerOfEmail::items_of`
+    224 Keep FormerCustomer by id; // own office, customer
     213 Remove JoinedHold by id; // own office, hold
     7 KeepWithOrder DoorNote by id; // performance, order
     8 Keep AdmissionRules; // performance or own office, 0

@@ -14,7 +14,7 @@ use crate::checkout::HoldOptions;
 use crate::command::{Secret, Selection};
 use crate::contact::ContactInput;
 use crate::error::FatalError;
-use crate::ids::{CardId, PackageId, PerformanceId, RenewalId, TillId};
+use crate::ids::{CardId, CustomerId, PackageId, PerformanceId, RenewalId, TillId};
 use crate::office::rows::OfficeRows;
 use crate::order::Buyer;
 use crate::pricing::OrderLine;
@@ -95,10 +95,14 @@ pub struct BasketSale {
     pub buyer: Buyer,
     /// The seller of record.
     pub seller: String,
-    /// The buyer's details, which each new order stores.
+    /// The buyer's details, which the customer of the new orders gets.
     #[stored(since = 21)]
     #[serde(default)]
     pub contact: ContactInput,
+    /// The customer that the clerk picked. They provide an empty name and e-mail address of `buyer`.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub customer: Option<CustomerId>,
 }
 
 /// One item of a [`BasketSale`].

@@ -165,7 +165,7 @@ impl Reader<'_> {
 
     /// Returns a renewal.
     pub fn renewal(&self, package: PackageId, id: RenewalId) -> Result<Option<Renewal>, FatalError> {
-        self.read_office_record(package.0, id.0)
+        self.read_office_record(package.0, id.0)?.map(|row| self.with_customers_details(row)).transpose()
     }
 
     /// Returns up to `limit` renewals in ascending order of id, starting after the cursor `after`.
@@ -177,7 +177,7 @@ impl Reader<'_> {
     ) -> Result<Vec<Renewal>, FatalError> {
         let first = after.map_or(0, |id| id.0.saturating_add(1));
         let rows = self.with_office_table(|rows| rows.some::<Renewal>(package.0, first, limit))?;
-        Ok(rows.into_iter().map(|(_id, renewal)| renewal).collect())
+        rows.into_iter().map(|(_id, renewal)| self.with_customers_details(renewal)).collect()
     }
 
     /// Returns the renewals that later series have for the subscription of an order, each with its series.

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::{MAX_RENEWAL_SEATS, Package, PackageRefusal, count_distinct, derive_bits};
 use crate::command::{AreaRequest, SeatOrArea, Secret, Selection};
 use crate::contact::{ContactDetails, ContactInput};
-use crate::ids::{HoldId, OrderId, PackageId, PerformanceId, RenewalId};
+use crate::ids::{CustomerId, HoldId, OrderId, PackageId, PerformanceId, RenewalId};
 use crate::layout::SeatIndex;
 use crate::order::Buyer;
 use crate::record;
@@ -65,10 +65,15 @@ pub struct Renewal {
     pub(crate) kept: Vec<KeptSeats>,
     /// The holds of the latest attempt, which may have ended.
     pub(crate) holds: Vec<HoldId>,
-    /// The subscriber's details, which the renewed subscription inherits.
+    /// The subscriber's details, which the renewed subscription inherits. A renewal with a `customer` stores none,
+    /// and queries fill in theirs.
     #[stored(since = 21)]
     #[serde(default)]
     pub contact: ContactDetails,
+    /// The subscriber, whom the renewed subscription belongs to, whoever pays.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub customer: Option<CustomerId>,
 }
 
 /// The state of a renewal.
@@ -170,6 +175,7 @@ impl Renewal {
             kept: Vec::new(),
             holds: Vec::new(),
             contact: ContactDetails::EMPTY,
+            customer: None,
         }
     }
 

@@ -5,8 +5,10 @@ use redb::ReadableTable;
 use super::{AddedDate, KeptDate, Package, PackageSale, RenewalStatus, Subscription};
 use crate::command::{PricedSeat, SeatOrArea};
 use crate::contact::ContactDetails;
+use crate::contact_records::CustomerRecord;
+use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
-use crate::ids::{HallId, OrderId, PerformanceId, RenewalId};
+use crate::ids::{CustomerId, HallId, OrderId, PerformanceId, RenewalId};
 use crate::office::rows::OfficeRows;
 use crate::order::{Buyer, Order};
 use crate::order_extension::OrderExtension;
@@ -25,8 +27,10 @@ pub struct ActiveSubscription {
     pub first_order: OrderId,
     /// The subscriber, who may be nameless.
     pub buyer: Buyer,
-    /// The details that are stored with the subscription.
+    /// The subscriber's details.
     pub contact: ContactDetails,
+    /// The customer that the subscription is linked to.
+    pub customer: Option<CustomerId>,
     /// The hall and layout version of `seats`.
     pub seat_map: (HallId, u32),
     /// The seats with the keys of their ticket types. For choose-your-own, they are those of one performance.
@@ -172,10 +176,12 @@ impl Reader<'_> {
             for date in upcoming.iter().filter(|date| !sale.includes(date.performance)) {
                 added_dates.push((date.performance, self.added_date_status(date, *first, &seats)?));
             }
+            let latest = CustomerRecord::Order(subscribed.latest.id);
             found.push(ActiveSubscription {
                 first_order: *first,
-                contact: self.order_extension(subscribed.latest.id)?.contact,
-                buyer: subscribed.latest.buyer,
+                contact: self.contact_of(latest)?,
+                customer: self.linked_id(latest)?,
+                buyer: self.subscriber_of(subscribed.latest.id, subscribed.latest.buyer)?,
                 seat_map,
                 seats,
                 is_renewed: sale.renewal.is_some(),

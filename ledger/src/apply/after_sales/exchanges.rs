@@ -15,6 +15,7 @@ use crate::bank_transfer::BankTransferRefusal;
 use crate::change::OrderNotice;
 use crate::command::{CancellingParty, HoldRequest, PaymentChoice, PricedSeat, Secret};
 use crate::commerce::PurchaseChange;
+use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::exchange::source::{ExchangeSource, ExchangeTarget, ExchangeTerms};
 use crate::exchange::{ExchangeRefusal, ExchangeRequest, ReplacedTicket, Replacement};
@@ -239,6 +240,8 @@ impl LedgerEntry<'_> {
         if let Some(row) = self.load_campaign(&old)? {
             self.record_campaign(order, &row.campaign)?;
         }
+        // The new order must inherit an id, not another copy of the details.
+        self.customer_to_inherit(CustomerRecord::Order(old.id))?;
         let extension = self.load_extension(old.id)?.for_exchange();
         self.save_extension(order.id, &extension)?;
         self.track_copy_of_buyer(&old, order)

@@ -1,14 +1,17 @@
-//! Entering, inheriting and correcting [contact details](crate::contact).
+//! Entering, inheriting and correcting [contact details](crate::contact). They go to a [customer](crate::customers) if the
+//! record can have one, and are otherwise copied to the record.
 
+use crate::apply::customers::CustomerEntry;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::change::Change;
 use crate::command::{Command, Outcome};
 use crate::contact::{ContactDetails, ContactInput, InvalidContact};
-use crate::contact_records::{ContactCorrection, LinkedRecords, MAX_CORRECTED_RECORDS, read_hold_contact};
+use crate::contact_records::{ContactCorrection, CustomerRecord, LinkedRecords, MAX_CORRECTED_RECORDS};
+use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::extended::ExtendedRefusal;
-use crate::ids::{HoldId, OrderId, PerformanceId};
+use crate::ids::{CustomerId, HoldId, OrderId, PerformanceId};
 use crate::office::phone_orders::PaymentLink;
 use crate::office::rows::OfficeRows;
 use crate::office::till::{
@@ -24,6 +27,7 @@ impl LedgerEntry<'_> {
     pub(in crate::apply) fn apply_with_contact(
         &mut self,
         command: &Command,
+        pick: Option<CustomerId>,
         input: &ContactInput,
     ) -> CommandResult {
         input.check()?;
@@ -31,33 +35,63 @@ impl LedgerEntry<'_> {
         if !office.is_venue_office() {
             return Err(OfficeRefusal::OtherOffice.into());
         }
-        if let OfficeCommand::Desk(DeskCommand::Reserve { performance, .. }) = &**action {
-            let outcome = self.apply_office_command(*office, action)?;
+        let mut action = OfficeCommand::clone(action);
+        if let OfficeCommand::Desk(DeskCommand::Reserve { performance, reservation, .. }) = &mut action {
+            let performance = *performance;
+            let customer = pick.map(|id| self.check_pick(id, performance)).transpose()?;
+            let mut contact = input.clone();
+            let mut buyer = Buyer { name: reservation.name.clone(), ..Buyer::default() };
+            if let Some(customer) = &customer {
+                customer.complete(&mut buyer);
+                reservation.name.clone_from(&buyer.name);
+                let phone = std::mem::take(&mut reservation.phone);
+                contact.phone = contact.phone.or(ContactInput::filled(&phone, "", "").phone);
+                contact.check()?;
+            }
+            let outcome = self.apply_office_command(*office, &action)?;
             if let Outcome::Office(made) = &outcome
                 && let OfficeOutcome::Reserved(hold) = **made
             {
-                self.enter_hold_contact(*performance, hold, input)?;
+                self.enter_contact(&CustomerEntry {
+                    records: vec![CustomerRecord::Reservation(performance, hold)],
+                    performance,
+                    buyer: &buyer,
+                    pick: customer.map(|customer| customer.id),
+                    contact: &contact,
+                })?;
             }
             return Ok(outcome);
         }
         let OfficeCommand::Till(till, TillCommand::Ring { operation: Operation::Trade(trade), .. }) =
-            &**action
+            &mut action
         else {
             return Err(InvalidContact::NoCustomer.into());
         };
-        let sale = trade.sale.as_ref();
-        if !sale.is_some_and(|sale| {
-            sale.buyer.is_identified() || matches!(sale.places, RequestedSeats::Reserved(_))
-        }) {
+        let till = office.till(*till);
+        let sale = trade.sale.as_mut().ok_or(InvalidContact::NoCustomer)?;
+        let customer = pick.map(|id| self.check_pick(id, sale.performance)).transpose()?;
+        if let Some(customer) = &customer {
+            customer.complete(&mut sale.buyer);
+        }
+        if !sale.buyer.is_identified() && !matches!(sale.places, RequestedSeats::Reserved(_)) {
             return Err(InvalidContact::NoCustomer.into());
         }
-        let outcome = self.apply_office_command(*office, action)?;
+        let performance = sale.performance;
+        let typed = sale.buyer.clone();
+        let outcome = self.apply_office_command(*office, &action)?;
         if let Outcome::Office(made) = &outcome
             && let OfficeOutcome::Receipt(number) = **made
-            && let Some(receipt) = self.tables.offices.one::<Receipt>(office.till(*till).0, number.into())?
+            && let Some(receipt) = self.tables.offices.one::<Receipt>(till.0, number.into())?
             && let ReceiptEvent::Traded { sold: Some(sold), .. } = receipt.event
         {
-            self.enter_contact(sold.order, input)?;
+            let buyer = self.stored_order(sold.order)?.map_or(typed, |order| order.buyer);
+            self.enter_contact(&CustomerEntry {
+                records: vec![CustomerRecord::Order(sold.order)],
+                performance,
+                buyer: &buyer,
+                pick: customer.map(|customer| customer.id),
+                contact: input,
+            })?;
         }
         Ok(outcome)
     }
@@ -75,14 +109,18 @@ impl LedgerEntry<'_> {
         let mut count = 0;
         for order in linked.orders {
             if !self.is_erasure_requested(&order)? {
-                self.enter_contact(order.id, contact)?;
+                if !self.correct_customer_of(CustomerRecord::Order(order.id), contact)? {
+                    self.enter_copy(order.id, contact)?;
+                }
                 self.changes.push(Change::Order { order: order.id, status: order.status });
                 count += 1;
             }
         }
         for mut renewal in linked.renewals {
-            renewal.contact.enter(contact, self.at.now_ms);
-            self.tables.offices.put_record(renewal.package.0, renewal.id.0, &renewal)?;
+            if !self.correct_customer_of(CustomerRecord::Renewal(renewal.package, renewal.id), contact)? {
+                renewal.contact.enter(contact, self.at.now_ms);
+                self.put_renewal(&renewal)?;
+            }
             count += 1;
         }
         if count == 0 {
@@ -92,7 +130,21 @@ impl LedgerEntry<'_> {
         Ok(Outcome::Treated { count })
     }
 
-    pub(in crate::apply) fn enter_contact(
+    /// Stores the details that a clerk entered for new orders or reservations.
+    pub(in crate::apply) fn enter_contact(&mut self, entry: &CustomerEntry<'_>) -> Result<(), FatalError> {
+        if self.enter_customer(entry)? {
+            return Ok(());
+        }
+        entry.records.iter().try_for_each(|record| match *record {
+            CustomerRecord::Order(order) => self.enter_copy(order, entry.contact),
+            CustomerRecord::Reservation(performance, hold) => {
+                self.enter_hold_copy(performance, hold, entry.contact)
+            }
+            CustomerRecord::Renewal(..) => Ok(()),
+        })
+    }
+
+    pub(in crate::apply) fn enter_copy(
         &mut self,
         order: OrderId,
         input: &ContactInput,
@@ -105,7 +157,7 @@ impl LedgerEntry<'_> {
         }
     }
 
-    pub(in crate::apply) fn enter_hold_contact(
+    fn enter_hold_copy(
         &mut self,
         performance: PerformanceId,
         hold: HoldId,
@@ -116,22 +168,25 @@ impl LedgerEntry<'_> {
         self.tables.offices.put_record(performance.0, hold.0, &contact)
     }
 
-    /// Copies a reservation's details to the order that buys its seats. Call it before the hold is removed.
+    /// Passes a reservation's customer or details to the order that buys its seats. Call it before the hold is removed.
     pub(in crate::apply) fn inherit_hold_contact(
         &mut self,
         performance: PerformanceId,
         hold: HoldId,
         order: OrderId,
     ) -> Result<(), FatalError> {
-        if self.level < levels::CONTACT_DETAILS {
+        let reservation = CustomerRecord::Reservation(performance, hold);
+        if self.level < levels::CONTACT_DETAILS
+            || self.pass_customer_on(reservation, CustomerRecord::Order(order))?
+        {
             return Ok(());
         }
-        let contact = read_hold_contact(&*self.tables.offices, performance, hold)?;
+        let contact = self.copy_in(reservation)?;
         self.change_contact(order, &|known| known.merge(&contact))
     }
 
     /// Like [`inherit_hold_contact`](Self::inherit_hold_contact), for an online order. If the caller has passed the
-    /// link on to somebody else, only the phone number is kept, which finds the booking.
+    /// link on to somebody else, a copy keeps only the phone number, which finds the booking.
     pub(in crate::apply) fn inherit_link_contact(
         &mut self,
         hold: HoldId,
@@ -158,19 +213,24 @@ impl LedgerEntry<'_> {
         buyer: &Buyer,
         contact: &ContactDetails,
     ) -> Result<(), FatalError> {
-        if let Some(updated) = self.load_extension(order.id)?.contact.updated_by(contact)
+        let record = CustomerRecord::Order(order.id);
+        if let Some(updated) = self.contact_of(record)?.updated_by(contact)
             && order.buyer.is_customer(&buyer.email)
             && !self.is_erasure_requested(order)?
         {
-            self.change_contact(order.id, &|known| known.clone_from(&updated))?;
+            match self.linked_id(record)? {
+                Some(customer) => self.merge_details(customer, &updated)?,
+                None => self.change_contact(order.id, &|known| known.clone_from(&updated))?,
+            }
             self.changes.push(Change::Order { order: order.id, status: order.status });
             self.note_erased(Erased::OfficeRow);
         }
         Ok(())
     }
 
-    /// Unlike an empty entry, this hides no details of the buyer's other orders.
+    /// Unlinks an order and removes its copy. Unlike an empty entry, this hides no details of the buyer's other orders.
     pub(in crate::apply) fn clear_contact(&mut self, order: OrderId) -> Result<(), FatalError> {
+        self.set_link(CustomerRecord::Order(order), None)?;
         self.change_contact(order, &|known| *known = ContactDetails::default())
     }
 

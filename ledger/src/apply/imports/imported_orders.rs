@@ -285,7 +285,11 @@ impl LedgerEntry<'_> {
             self.record_campaign(&order, &source)?;
         }
         if order.buyer.is_identified() {
-            self.enter_contact(id, &imported.contact)?;
+            if self.has_customers() {
+                self.import_customer(batch.import, id, imported)?;
+            } else {
+                self.enter_copy(id, &imported.contact)?;
+            }
         }
         let notice = self.book_sale(&mut order, false)?;
         if batch.notifies {
@@ -372,6 +376,9 @@ impl LedgerEntry<'_> {
         if order.choice.marketing.is_none() && order.buyer.account.is_none() {
             order.buyer = Buyer::default();
             self.note_erased(Erased::Buyer);
+        }
+        if self.has_customers() {
+            self.clear_contact(order.id)?;
         }
         self.delete_origin(&order)?;
         self.save_order(&mut order)

@@ -9,6 +9,7 @@ use crate::lost_payments::TaskHistories;
 use crate::office::rows::OfficeRows;
 use crate::office::till_tax::RefundTax;
 use crate::order::{Buyer, Order};
+use crate::order_extension::OrderExtension;
 use crate::order_rows::OrderRows;
 use crate::refusal::Refusal;
 use crate::tables;
@@ -71,7 +72,8 @@ impl LedgerEntry<'_> {
         self.import_answer_changes(order, &rows.answer_changes)?;
         let mut extension = self.load_extension(order.id)?;
         if extension.is_empty() {
-            extension.clone_from(&rows.extension);
+            // Only `adopt_customer` may link the order.
+            extension = OrderExtension { customer: None, ..rows.extension.clone() };
         }
         extension.is_subscription_ended |= rows.extension.is_subscription_ended;
         extension.moved_seats = rows.extension.moved_seats.clone().or(extension.moved_seats);
@@ -80,6 +82,7 @@ impl LedgerEntry<'_> {
         }
         self.save_extension(order.id, &extension)?;
         self.adopt_contact(order, buyer, &rows.contact)?;
+        self.adopt_customer(order, buyer, rows.customer.as_deref())?;
         self.adopt_names(order, buyer, &rows.attendees)?;
         if let Some(campaign) = &rows.campaign {
             self.record_campaign(order, campaign)?;

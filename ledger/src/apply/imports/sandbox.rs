@@ -41,6 +41,7 @@ impl LedgerEntry<'_> {
             }
             RemovalStep::SalesRows(limit) => self.delete_sales_rows(*limit as usize)?,
             RemovalStep::Cards(ids) => ids.iter().try_for_each(|id| self.keep_imported_card(*id))?,
+            RemovalStep::Customers(ids) => ids.iter().try_for_each(|id| self.remove_sandbox_links(*id))?,
             RemovalStep::Orders(ids) => ids.iter().try_for_each(|id| self.delete_or_keep_order(*id))?,
         }
         self.note_erased(Erased::Buyer);

@@ -24,7 +24,7 @@ impl LedgerEntry<'_> {
     }
 
     fn finish_merge(&mut self, venue: u32, records: &RemainingRecords) -> CommandResult {
-        let RemainingRecords { order, scans, note, erasures, contact, attendees } = records;
+        let RemainingRecords { order, scans, note, erasures, contact, attendees, customer } = records;
         self.check_remaining_records(venue, records)?;
         // All checks passed; no rejection past this point.
         self.release_claimed_seats(order)?;
@@ -44,6 +44,7 @@ impl LedgerEntry<'_> {
             }
         }
         self.adopt_contact(&stored, &order.buyer, contact)?;
+        self.adopt_customer(&stored, &order.buyer, customer.as_deref())?;
         self.adopt_names(&stored, &order.buyer, attendees)?;
         Ok(Outcome::Done)
     }

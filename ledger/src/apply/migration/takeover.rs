@@ -69,6 +69,11 @@ impl LedgerEntry<'_> {
                 }
             }
         }
+        if self.has_customers() {
+            for order in self.orders_with_new_details(venue, base.link.now_ms)? {
+                self.save_conflict(venue, &Conflict::new(order, ConflictCause::Changed))?;
+            }
+        }
         for order in self.orders_changed_after(venue, base.link.index)? {
             let origin = if base.is_before(order) { ConflictCause::Late } else { ConflictCause::Changed };
             self.save_conflict(venue, &Conflict::new(order, origin))?;

@@ -8,6 +8,7 @@ use crate::apply::holds::seat_selection;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::{HoldRequest, Holder, Outcome};
+use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::history::{Actor, MAX_REMARKS, OrderAction};
 use crate::hold::Hold;
@@ -139,6 +140,8 @@ impl LedgerEntry<'_> {
         let (id, hold) = self.make_hold(request, granted)?;
         self.save_hold(id, &hold)?;
         self.tables.offices.put_record(request.performance.0, id.0, reservation)?;
+        // A phone number is stored with a customer.
+        self.customer_to_inherit(CustomerRecord::Reservation(request.performance, id))?;
         Ok(OfficeOutcome::Reserved(id).into())
     }
 }

@@ -254,9 +254,7 @@ impl LedgerEntry<'_> {
                 self.inherit_hold_contact(performance, id, order)?;
                 self.end_canceled_link_holds(id, &hold)?;
                 self.remove_hold(id, &hold)?;
-                if made.buyer.name.is_empty() {
-                    made.buyer.name = name;
-                }
+                self.complete_collector(order, &mut made.buyer, name)?;
                 (held_by(id), id)
             }
         };

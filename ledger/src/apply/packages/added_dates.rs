@@ -6,6 +6,7 @@ use crate::apply::holds::lifecycle::ValidatedHold;
 use crate::apply::holds::seat_selection;
 use crate::apply::{ApplyError, LedgerEntry, RESERVATION_HOLDER};
 use crate::command::{HoldRequest, Holder, Outcome, SeatOrArea};
+use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::history::Actor;
 use crate::hold::Hold;
@@ -131,7 +132,7 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
-    /// Records whether the order for an added date has a valid ticket. A new one inherits the subscriber's contact details.
+    /// Records whether the order for an added date has a valid ticket. A new one inherits the subscriber's customer.
     pub(super) fn update_added_order(
         &mut self,
         sale: &PackageSale,
@@ -144,10 +145,14 @@ impl LedgerEntry<'_> {
         if let Some(booked) = sale.latest_active_order(&*self.tables.orders)? {
             if row.order.replace(order).is_none()
                 && let Some(own) = self.subscribed_seats(first)?
+                && !self
+                    .pass_customer_on(CustomerRecord::Order(own.latest.id), CustomerRecord::Order(order))?
                 && own.latest.buyer.email.eq_ignore_ascii_case(&booked.buyer.email)
             {
                 let mut extension = self.load_extension(order)?;
-                extension.contact.merge(&self.load_extension(own.latest.id)?.contact);
+                if extension.customer.is_none() {
+                    extension.contact.merge(&self.load_extension(own.latest.id)?.contact);
+                }
                 self.save_extension(order, &extension)?;
             }
         } else if row.order == Some(order) {
@@ -228,6 +233,10 @@ impl LedgerEntry<'_> {
             self.save_hold(hold_id, &hold)?;
             self.tables.offices.put_record(performance.0, hold_id.0, &reservation)?;
             self.tables.offices.put_record(performance.0, hold_id.0, &set)?;
+            self.pass_customer_on(
+                CustomerRecord::Order(latest.id),
+                CustomerRecord::Reservation(performance, hold_id),
+            )?;
             return Ok(OfficeOutcome::Reserved(hold_id).into());
         };
         let outcome =

@@ -94,9 +94,7 @@ impl LedgerEntry<'_> {
             let record = self.renewal_kill(performance, killed);
             self.save_kill(kill, &record)?;
         }
-        renewals
-            .iter()
-            .try_for_each(|renewal| self.tables.offices.put_record(renewal.package.0, renewal.id.0, renewal))
+        renewals.iter().try_for_each(|renewal| self.put_renewal(renewal))
     }
 
     /// Kills the free seats of an open renewal, and revives those of any other.

@@ -6,6 +6,8 @@ use crate::apply::performances::setup::seat_names;
 use crate::apply::privacy::erased_tables::Erased;
 use crate::apply::{ApplyError, LedgerEntry};
 use crate::command::{SeatOrArea, Secret};
+use crate::contact_records::CustomerRecord;
+use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
 use crate::layout::Layout;
@@ -67,7 +69,10 @@ impl LedgerEntry<'_> {
                 return Err(PackageRefusal::InvalidSubscriber.into());
             }
             let renewal = subscriber.renewal_id(id);
-            if known.binary_search(&renewal.0).is_err() && added.iter().all(|other| other.id != renewal) {
+            if known.binary_search(&renewal.0).is_err()
+                && added.iter().all(|other| other.id != renewal)
+                && !self.is_imported_under_other_id(id, subscriber)?
+            {
                 let mut renewal = Renewal::new(id, renewal, subscriber.clone(), seed);
                 renewal.contact.enter(&subscriber.contact, self.at.now_ms);
                 added.push(renewal);
@@ -83,6 +88,9 @@ impl LedgerEntry<'_> {
             added.iter().filter(|renewal| !renewal.buyer.email.is_empty()).count() as u32;
         self.save_package(&package)?;
         self.add_renewals(&dates, &mut added)?;
+        if self.has_customers() {
+            added.iter().try_for_each(|renewal| self.import_subscribers_customer(renewal, package.seller))?;
+        }
         Ok(count)
     }
 
@@ -103,6 +111,13 @@ impl LedgerEntry<'_> {
         Ok(())
     }
 
+    /// Makes the worker that sends invitations look at the package's renewals again.
+    pub(in crate::apply) fn recheck_renewal_notices(&mut self, id: PackageId) -> Result<(), FatalError> {
+        let Some(mut package) = self.find_package(id)? else { return Ok(()) };
+        package.renewal_count += 1;
+        self.save_package(&package)
+    }
+
     pub(super) fn release_renewal(&mut self, package: PackageId, id: RenewalId) -> Result<(), ApplyError> {
         let renewal = self.load_renewal(package, id)?;
         if matches!(renewal.status, RenewalStatus::Renewed(_)) {
@@ -111,9 +126,14 @@ impl LedgerEntry<'_> {
         Ok(self.save_renewal(&Renewal { status: RenewalStatus::Released, ..renewal })?)
     }
 
-    pub(super) fn erase_renewal(&mut self, package: PackageId, id: RenewalId) -> Result<(), FatalError> {
+    pub(in crate::apply) fn erase_renewal(
+        &mut self,
+        package: PackageId,
+        id: RenewalId,
+    ) -> Result<(), FatalError> {
         let Some(renewal) = self.tables.offices.one::<Renewal>(package.0, id.0)? else { return Ok(()) };
         self.revive_kept_seats(&renewal)?;
+        self.update_links(CustomerRecord::Renewal(package, id), renewal.customer, None)?;
         self.note_erased(Erased::OfficeRow);
         self.tables.offices.delete_record::<Renewal>(package.0, id.0)
     }
@@ -121,13 +141,22 @@ impl LedgerEntry<'_> {
     /// Erases the renewals that name the buyer of a package's order: the one that it completed, and next season's.
     pub(in crate::apply) fn erase_renewals_of(&mut self, order: &Order) -> Result<(), FatalError> {
         let Some(sale) = self.load_extension(order.id)?.package else { return Ok(()) };
-        if let Some(id) = sale.renewal {
-            self.erase_renewal(sale.package, id)?;
+        let mut renewals = Vec::from_iter(sale.renewal.map(|id| (sale.package, id)));
+        if let Some(first) = sale.first_order() {
+            let packages =
+                self.tables.offices.items_between::<Package>(group_scope(first.partition()), 0, u128::MAX)?;
+            renewals.extend(packages.into_iter().map(|id| (PackageId(id), RenewalId(first.0))));
         }
-        let Some(first) = sale.first_order() else { return Ok(()) };
-        let packages =
-            self.tables.offices.items_between::<Package>(group_scope(first.partition()), 0, u128::MAX)?;
-        packages.into_iter().try_for_each(|id| self.erase_renewal(PackageId(id), RenewalId(first.0)))
+        for (package, id) in renewals {
+            // The erasure of another payer does not concern the subscriber.
+            let subscriber = self.linked_customer(CustomerRecord::Renewal(package, id))?;
+            if subscriber
+                .is_none_or(|subscriber| order.buyer.is_identified() && subscriber.owns(&order.buyer))
+            {
+                self.erase_renewal(package, id)?;
+            }
+        }
+        Ok(())
     }
 
     /// Updates next season's open renewals after the set that includes `order` was booked or canceled, or its buyer
@@ -147,8 +176,9 @@ impl LedgerEntry<'_> {
                 (Some(old), Some(latest)) if old.status == RenewalStatus::Open => {
                     // The old link may have been e-mailed to a stranger.
                     let secret = Renewal::link_secret(next.id, old.id, latest.secret);
-                    let contact = self.load_extension(latest.id)?.contact;
-                    self.save_renewal(&Renewal { buyer: latest.buyer, secret, notices: 0, contact, ..old })?;
+                    let mut renewal = Renewal { buyer: latest.buyer, secret, notices: 0, ..old };
+                    self.inherit_subscriber(&mut renewal, latest.id)?;
+                    self.save_renewal(&renewal)?;
                     self.note_erased(Erased::OfficeRow);
                     next.renewal_count += 1;
                 }
@@ -198,7 +228,7 @@ impl LedgerEntry<'_> {
     /// Stores a renewal. Its seats follow its status when the command ends.
     pub(super) fn save_renewal(&mut self, renewal: &Renewal) -> Result<(), FatalError> {
         self.package_changes.renewals.insert((renewal.package, renewal.id));
-        self.tables.offices.put_record(renewal.package.0, renewal.id.0, renewal)
+        self.put_renewal(renewal)
     }
 
     fn release_renewals(&mut self, package: PackageId, first: RenewalId) -> Result<RenewalPhase, FatalError> {
@@ -267,12 +297,11 @@ impl LedgerEntry<'_> {
         {
             return Ok(None);
         }
-        let contact = self.load_extension(latest.id)?.contact;
         let (seats, seat_map) = subscribed.at(&self.inventory_mut(latest.performance)?.offer.terms);
         let subscriber = Subscriber::new(latest.buyer.clone(), seats);
         let mut renewal = Renewal::new(package, RenewalId(first.0), subscriber, latest.secret);
         renewal.previous_order = Some(first);
-        renewal.contact = contact;
+        self.inherit_subscriber(&mut renewal, latest.id)?;
         Ok(Some((renewal, seat_map)))
     }
 

@@ -7,6 +7,7 @@ use crate::apply::{ApplyError, LedgerEntry};
 use crate::basket::BasketRefusal;
 use crate::change::SeatStatus;
 use crate::command::{PricedSeat, SeatOrArea, Selection};
+use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::extended::ExtendedRefusal;
 use crate::ids::{OrderId, PackageId, PerformanceId, RenewalId};
@@ -81,12 +82,21 @@ impl LedgerEntry<'_> {
         Ok(CheckedPackage { package, dates, renewal, shares })
     }
 
-    /// Links the orders of a set to their package. They inherit the contact details of the buyer's own renewal.
+    /// Links the orders of a set to their package. They inherit the customer of their renewal, or else its copy of details
+    /// if it is the buyer's own.
     pub(in crate::apply) fn record_package_sale(
         &mut self,
         sale: &PackageSale,
         buyer: &Buyer,
     ) -> Result<(), FatalError> {
+        if let Some(id) = sale.renewal {
+            for (_performance, order) in &sale.orders {
+                self.pass_customer_on(
+                    CustomerRecord::Renewal(sale.package, id),
+                    CustomerRecord::Order(*order),
+                )?;
+            }
+        }
         let renewal =
             sale.renewal.map(|id| self.tables.offices.one::<Renewal>(sale.package.0, id.0)).transpose()?;
         // A subscriber may renew with a new e-mail address, or pass the link on.

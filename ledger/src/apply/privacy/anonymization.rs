@@ -421,6 +421,9 @@ impl LedgerEntry<'_> {
             self.tables.offices.put_record(order.performance.office().0, order.id.0, &row)?;
         }
         self.erase_card_reasons(order, clear)?;
+        if !erases_buyer {
+            self.clear_customer_note(order.id, clear)?;
+        }
         self.erase_names(order, erased, erases_buyer)?;
         let mut extension = self.load_extension(order.id)?;
         extension.erase(clear, erases_buyer);
@@ -527,7 +530,10 @@ fn anonymize_tickets(order: &mut Order, is_theirs: impl Fn(&Buyer) -> bool) {
 }
 
 /// Removes a person from a discarded order, together with all of its free text.
-fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer) -> bool) {
+pub(in crate::apply) fn anonymize_discarded(
+    discarded: &mut DiscardedOrder,
+    is_theirs: impl Fn(&Buyer) -> bool,
+) {
     let DiscardedOrder { order, hold, note, rows, .. } = discarded;
     if !order.people().any(&is_theirs) {
         return;
@@ -539,6 +545,7 @@ fn anonymize_discarded(discarded: &mut DiscardedOrder, is_theirs: impl Fn(&Buyer
         (order.buyer, order.choice.marketing, order.details) = (anonymous_buyer(), None, None);
         order.customers.clear();
         rows.contact = ContactDetails::default();
+        rows.customer = None;
         hold.iter_mut().for_each(|hold| hold.customers.clear());
     }
     let remarks = order.postings.iter_mut().filter_map(|posting| posting.remark.as_mut());

@@ -1,5 +1,5 @@
 //! Erasing personal data and withdrawing consent.
 
-mod anonymization;
+pub(super) mod anonymization;
 pub(super) mod erased_tables;
 mod marketing;

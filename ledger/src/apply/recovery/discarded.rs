@@ -46,7 +46,9 @@ impl LedgerEntry<'_> {
         let scope = group_scope(command.venue());
         match command {
             DiscardedCommand::Record(change) => {
-                self.tables.offices.put_record(scope, change.id.item, &**change)?
+                let mut change = DiscardedChange::clone(change);
+                self.remove_erased_customers(&mut change)?;
+                self.tables.offices.put_record(scope, change.id.item, &change)?;
             }
             DiscardedCommand::Adopt(id) => return self.adopt_discarded(*id, &[], false),
             DiscardedCommand::AdoptAvailable(id) => return self.adopt_discarded(*id, &[], true),
@@ -151,6 +153,7 @@ impl LedgerEntry<'_> {
             self.adopt_door_records(adoption.discarded)?;
             if let Some(stored) = tables::read_order(&*self.tables.orders, order.id)? {
                 self.adopt_contact(&stored, &order.buyer, &rows.contact)?;
+                self.adopt_customer(&stored, &order.buyer, rows.customer.as_deref())?;
                 self.adopt_names(&stored, &order.buyer, &rows.attendees)?;
             }
             if adoption.is_refunded {

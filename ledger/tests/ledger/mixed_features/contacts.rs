@@ -6,11 +6,12 @@ use marquee_ledger::contact::ContactInput;
 use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord};
 use marquee_ledger::erasure::{Erasure, ErasureScope};
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{Command, ExtendedCommand, OrderId};
+use marquee_ledger::{Command, ExtendedCommand, Order, OrderId, levels};
 
-use super::transactions::NEWEST_LEVEL;
+use super::staff::SELLER;
 use super::world::World;
 use super::{Action, take_steps};
+use crate::fixture::VENUE;
 
 const ACTIONS: &[(u32, Action)] = &[
     (8, World::buy_online),
@@ -24,7 +25,7 @@ const ACTIONS: &[(u32, Action)] = &[
     (1, World::move_venue_and_back),
 ];
 
-/// The phone number, postal address and note of each chain of exchanges, by its first order.
+/// The phone number, postal address and note of each corrected chain of exchanges, by its first order.
 type Expected = BTreeMap<OrderId, [&'static str; 3]>;
 
 #[test]
@@ -35,7 +36,12 @@ fn random_sequences_keep_contact_details_until_their_erasure() {
 
 /// Returns the number of exchanges that have details.
 fn run_sequence(seed: u64) -> usize {
-    let mut world = World::new(seed, NEWEST_LEVEL, true);
+    let mut world = World::new(seed, [levels::CUSTOMERS, levels::CONTACT_DETAILS][seed as usize % 2], true);
+    let events = vec![(world.terms.event, SELLER)];
+    world
+        .ledger
+        .apply_extended(None, &ExtendedCommand::RecordSellers { venue: VENUE, venue_owner: SELLER, events })
+        .unwrap();
     let mut expected = Expected::new();
     world.seize_allotment();
     for step in 0..40 {
@@ -70,8 +76,20 @@ impl World {
         let is_allowed = fields[0] != Some("Two\nlines") && order.buyer != Buyer::default();
         assert_eq!(self.submit(ExtendedCommand::CorrectContact(Box::new(correction))).is_ok(), is_allowed);
         if is_allowed {
-            let known = expected.entry(self.purchases[index].first_order).or_default();
-            *known = std::array::from_fn(|field| fields[field].unwrap_or(known[field]));
+            let first = self.purchases[index].first_order;
+            // The corrected chains of one person share a customer.
+            let mut chains = vec![first];
+            if self.ledger.level >= levels::CUSTOMERS && !order.buyer.email.is_empty() {
+                let is_same_person = |other: &Order| {
+                    (&other.buyer.email, &other.buyer.name) == (&order.buyer.email, &order.buyer.name)
+                };
+                let same =
+                    self.purchases.iter().filter(|other| other.order.as_ref().is_some_and(is_same_person));
+                chains.extend(same.map(|other| other.first_order).filter(|id| expected.contains_key(id)));
+            }
+            let known = chains.iter().find_map(|id| expected.get(id)).copied().unwrap_or_default();
+            let corrected = std::array::from_fn(|field| fields[field].unwrap_or(known[field]));
+            expected.extend(chains.into_iter().map(|id| (id, corrected)));
         }
         Some(())
     }

@@ -1,11 +1,14 @@
 //! Reserving a till's basket for a caller, who pays all of it through one payment link.
 
 use super::baskets::OpenTill;
+use crate::apply::customers::CustomerEntry;
 use crate::apply::holds::lifecycle::ValidatedHold;
 use crate::apply::office::service_desk::pickup_deadline;
 use crate::apply::office::{RESERVATION_HOLDER, invalid_refusal};
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::command::{HoldRequest, Selection};
+use crate::contact_records::CustomerRecord;
+use crate::customers::identity::CustomerRows;
 use crate::extended::ExtendedOutcome;
 use crate::office::OfficeOutcome;
 use crate::office::payments::PaymentTotals;
@@ -65,9 +68,24 @@ impl LedgerEntry<'_> {
             };
             let (id, hold) = self.make_hold(&placed, granted)?;
             self.tables.offices.put_record(performance.0, id.0, &reservation)?;
-            self.enter_hold_contact(performance, id, &sale.contact)?;
             holds.push((id, hold));
         }
+        // The orders of a renewal go to its subscriber, so a second customer would end with the reservation.
+        let mut pick = sale.customer;
+        for renewal in sets.iter().filter_map(|set| set.renewal.as_ref()) {
+            let subscriber = self.linked_customer(CustomerRecord::Renewal(renewal.package, renewal.id))?;
+            pick = pick.or(subscriber.filter(|known| known.has_name(&sale.buyer.name)).map(|known| known.id));
+        }
+        self.enter_contact(&CustomerEntry {
+            records: holds
+                .iter()
+                .map(|(id, hold)| CustomerRecord::Reservation(hold.performance, *id))
+                .collect(),
+            performance: holds[0].1.performance,
+            buyer: &sale.buyer,
+            pick,
+            contact: &sale.contact,
+        })?;
         for set in &sets {
             self.record_held_set(set, &holds)?;
         }

@@ -3,12 +3,14 @@
 use super::SeatSource;
 use super::basket_items::OrderDraft;
 use super::baskets::{OpenTill, ReceiptPart};
+use crate::apply::customers::CustomerEntry;
 use crate::apply::packages::CheckedPackage;
 use crate::apply::{ApplyError, ExtendedCommandResult, LedgerEntry};
 use crate::basket::{FeePart, share_order_fee};
 use crate::cards::{CardRefusal, CardSplit, SaleItem, SplitRules};
 use crate::change::OrderNotice;
 use crate::contact::InvalidContact;
+use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
 use crate::extended::{ExtendedOutcome, ExtendedRefusal};
 use crate::ids::{CardId, OrderId};
@@ -162,8 +164,15 @@ impl LedgerEntry<'_> {
             let sold = sold.map(|order| (order.performance, order.id)).collect();
             self.record_package_sale(&set.sale(sold), &orders[0].buyer)?;
         }
-        for order in orders.iter().filter(|order| order.buyer.is_identified()) {
-            self.enter_contact(order.id, &sale.contact)?;
+        let named: Vec<&Order> = orders.iter().filter(|order| order.buyer.is_identified()).collect();
+        if let Some(first) = named.first() {
+            self.enter_contact(&CustomerEntry {
+                records: named.iter().map(|order| CustomerRecord::Order(order.id)).collect(),
+                performance: first.performance,
+                buyer: &first.buyer,
+                pick: sale.customer,
+                contact: &sale.contact,
+            })?;
         }
         Ok(orders)
     }

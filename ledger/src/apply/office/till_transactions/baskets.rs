@@ -64,14 +64,14 @@ impl LedgerEntry<'_> {
         self.next_receipt_number(id, &mut till);
         let at = OpenTill { request, till, session };
         match &request.trade {
-            BasketTrade::Sale(sale) => self.sell_till_basket(at, sale),
+            BasketTrade::Sale(sale) => self.sell_till_basket(at, &self.complete_basket_sale(sale)?),
             BasketTrade::Void { receipt, reason, frees_used_seats } => {
                 self.void_till_basket(at, *receipt, reason, *frees_used_seats)
             }
             BasketTrade::Credit(back) => self.return_for_credit(at, back),
             BasketTrade::Exchange(sale, back, cards) => self.exchange_with_cards(at, sale, back, cards),
             BasketTrade::PaymentLink { sale, minutes, until_ms_before } => {
-                self.reserve_with_link(&at, sale, *minutes, *until_ms_before)
+                self.reserve_with_link(&at, &self.complete_basket_sale(sale)?, *minutes, *until_ms_before)
             }
         }
     }

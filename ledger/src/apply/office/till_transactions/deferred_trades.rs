@@ -56,9 +56,7 @@ impl LedgerEntry<'_> {
                 held_by(reserved),
                 FREE_SEAT,
             )?;
-            if sale.buyer.name.is_empty() {
-                sale.buyer.name = name;
-            }
+            self.complete_collector(order, &mut sale.buyer, name)?;
         }
         self.store_returned_tax(id, receipt, &back.priced)?;
         let mut tax = TaxShares::of_lines(&sold.lines);
