@@ -25,6 +25,7 @@ mod capacity;
 mod category_renumbering;
 mod commerce;
 mod comps;
+mod customers;
 mod documents;
 mod erasure;
 mod exchanges;
