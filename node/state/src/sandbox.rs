@@ -13,7 +13,7 @@ use redb::{ReadTransaction, TableDefinition, WriteTransaction};
 use serde::Deserialize;
 
 use self::Rule::{Keep, Ledger, Remove, RemoveByName, ResetDeliveryCount};
-use crate::directory::{PENDING_ERASURES_RECORD, SETTINGS_RECORD};
+use crate::directory::{PENDING_EMAIL_CHANGES_RECORD, PENDING_ERASURES_RECORD, SETTINGS_RECORD};
 use crate::machine::{ExtendedCommand, LogCommand, RegisteredPart as _};
 use crate::organizations::{self, Edit, ExtendedEdit, Organizations};
 use crate::part::Part as _;
@@ -159,9 +159,13 @@ pub fn plan_removal(
 fn is_gateway_record(name: &str) -> Result<bool, FatalError> {
     match name.split('/').next().unwrap_or(name) {
         "gateway-jobs" | "gateway-events" | "gateway-comparison" | "payout-import" => Ok(true),
-        SETTINGS_RECORD | PAYMENT_MODE_RECORD | PENDING_ERASURES_RECORD | "repair" | "erased" | "site" => {
-            Ok(false)
-        }
+        SETTINGS_RECORD
+        | PAYMENT_MODE_RECORD
+        | PENDING_ERASURES_RECORD
+        | PENDING_EMAIL_CHANGES_RECORD
+        | "repair"
+        | "erased"
+        | "site" => Ok(false),
         _ => Err(FatalError::Contradiction { what: format!("going live has no rule for the record {name}") }),
     }
 }

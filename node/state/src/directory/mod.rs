@@ -52,3 +52,7 @@ pub const SETTINGS_RECORD: &str = "settings";
 
 /// The name of the record with the erasures that wait for offline venues. It contains e-mail addresses.
 pub const PENDING_ERASURES_RECORD: &str = "pending-erasures";
+
+/// The name of the record with the changes of e-mail address that have yet to reach some venues. It contains e-mail
+/// addresses.
+pub const PENDING_EMAIL_CHANGES_RECORD: &str = "pending-email-changes";

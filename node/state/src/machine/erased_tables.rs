@@ -87,7 +87,9 @@ fn erased_by_extended(command: &ExtendedCommand) -> Prefixes {
         ExtendedCommand::Sandbox(_) => SANDBOX_TABLES,
         ExtendedCommand::Webhooks(_) => &["webhooks_endpoints"],
         ExtendedCommand::Directory(PutRecord { name, expected_version, .. })
-            if (name == directory::SETTINGS_RECORD || name == directory::PENDING_ERASURES_RECORD)
+            if (name == directory::SETTINGS_RECORD
+                || name == directory::PENDING_ERASURES_RECORD
+                || name == directory::PENDING_EMAIL_CHANGES_RECORD)
                 && *expected_version > 0 =>
         {
             &["directory_"]

@@ -3,7 +3,10 @@
 //! They share the tables, the delivery queue, retention and erasure with other messages. They are sent despite
 //! opt-outs and earlier bounces, so a sender that lets a user choose the recipient must count a quota.
 
-use marquee_ledger::{HoldId, Money, OrderId, OrganizationId, PackageId, PerformanceId, RenewalId, VenueId};
+use marquee_ledger::{
+    AccountId, CustomerId, HoldId, Money, OrderId, OrganizationId, PackageId, PerformanceId, RenewalId,
+    VenueId,
+};
 use marquee_schema::Stored;
 use serde::Deserialize;
 
@@ -37,6 +40,13 @@ pub enum ExtendedSubject {
     /// A notice to an owner about the box office node that a venue is assigned to.
     #[stored(since = 22, fields = 2)]
     BoxOffice(VenueId, BoxOfficeNotice),
+    /// The link to the page on which a customer enters the code for their pending e-mail address. The e-mail has no
+    /// personal data, because the e-mail address may be mistyped.
+    #[stored(since = 22)]
+    CustomerEmailConfirmation(CustomerId),
+    /// A notice to an account that its password was changed.
+    #[stored(since = 22)]
+    PasswordChanged(AccountId),
 }
 
 /// The start or end of a problem with a venue's box office node.
@@ -111,12 +121,14 @@ impl ExtendedSubject {
     pub const fn venue(&self) -> Option<u32> {
         match self {
             Self::PaymentLink(reservation) => Some(reservation.partition()),
+            Self::CustomerEmailConfirmation(customer) => Some(customer.partition()),
             Self::RenewalInvitation(package, _) | Self::RenewalReminder(package, _) => {
                 Some(package.partition())
             }
             Self::PayoutConnected(_)
             | Self::HostName(..)
             | Self::LostPaymentRefunded(..)
+            | Self::PasswordChanged(_)
             | Self::BoxOffice(..) => None,
         }
     }
@@ -164,25 +176,37 @@ pub enum ExtendedCommand {
     /// Queues an e-mail, unless one with its id exists.
     #[stored(since = 20)]
     Queue(Box<ExtendedDraft>),
+    /// Lists an order under an e-mail address that it got after its confirmation was sent, so that booking recovery,
+    /// account linking and erasure find it. Sends nothing. Idempotent.
+    #[stored(since = 22, fields = 3)]
+    RegisterOrder {
+        /// The buyer's new e-mail address.
+        to: EmailAddress,
+        /// The order.
+        order: OrderId,
+        /// The buyer's account.
+        account: Option<AccountId>,
+    },
 }
 
 impl ExtendedCommand {
     pub(crate) fn partition(&self) -> Partition {
         match self {
             Self::Queue(draft) => Partition::Shard(shard_of(&draft.to)),
+            Self::RegisterOrder { to, .. } => Partition::Shard(shard_of(to)),
         }
     }
 
     pub(crate) const fn is_idempotent(&self) -> bool {
         match self {
-            Self::Queue(_) => true,
+            Self::Queue(_) | Self::RegisterOrder { .. } => true,
         }
     }
 
     /// Returns the command to submit instead if the group's feature level is too low for this one.
     pub(crate) const fn fallback(&self) -> Option<Command> {
         match self {
-            Self::Queue(_) => None,
+            Self::Queue(_) | Self::RegisterOrder { .. } => None,
         }
     }
 }

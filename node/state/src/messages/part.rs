@@ -68,8 +68,14 @@ impl Messages {
         command: &ExtendedCommand,
         changes: &mut Vec<Change>,
     ) -> Result<ExtendedResult, FatalError> {
-        let ExtendedCommand::Queue(draft) = command;
         let mut tables = Tables::open(entry.state, &self.names.email)?;
+        let draft = match command {
+            ExtendedCommand::Queue(draft) => draft,
+            ExtendedCommand::RegisterOrder { to, order, account } => {
+                tables.register_order(to, *order, *account)?;
+                return Ok(Ok(ExtendedOutcome::Base(Outcome::Written { count: 0 })));
+            }
+        };
         let is_new = tables.message(shard_of(&draft.to), draft.id)?.is_none();
         if is_new {
             let written_ms = entry.at.now_ms;

@@ -146,6 +146,18 @@ impl Tables<'_> {
         Ok(())
     }
 
+    /// Adds an entry to the order index that belongs to no message.
+    pub(super) fn register_order(
+        &mut self,
+        to: &EmailAddress,
+        order: OrderId,
+        account: Option<AccountId>,
+    ) -> Result<(), FatalError> {
+        let first = first_message_id(to);
+        self.orders.insert((shard_of(to), first, order.0, first), account.map_or(0, |account| account.0))?;
+        Ok(())
+    }
+
     /// Removes a message from the delivery queue, whichever feature level it was queued at.
     fn dequeue(&mut self, shard: u32, message: &StoredMessage) -> Result<(), FatalError> {
         for queued_ms in queue_sort_key(message).into_iter().chain(audience_sort_key(message)) {

@@ -155,6 +155,16 @@ fn extended_email_is_queued_once_retried_and_erased() {
 }
 
 #[test]
+fn a_registered_order_is_found_without_an_email_until_it_is_erased() {
+    let mut fixture = Fixture::new();
+    let command = ExtendedCommand::RegisterOrder { to: email_for("ann"), order: OrderId(3), account: None };
+    fixture.commit(|part, entry, changes| part.apply_extended(entry, &command, changes).unwrap()).0.unwrap();
+    assert_eq!((fixture.orders("ann"), fixture.due_messages()), (vec![3], (vec![], None)));
+    fixture.apply_ok(&Command::forget_recipient(&email_for("ann"), Some(OrderId(3))));
+    assert_eq!(fixture.shard_count(), 0);
+}
+
+#[test]
 fn order_index_outlives_messages_and_is_deleted_with_the_account() {
     let mut bench = Fixture::new();
     for order in [3, 7] {

@@ -98,6 +98,10 @@ pub enum View {
     Subscribers = 111,
     /// The same subscribers by phone number.
     SubscriberPhones = 112,
+    /// Customer records by name and e-mail address.
+    CustomerNames = 113,
+    /// Customer records by phone number.
+    CustomerPhones = 114,
 }
 
 /// Returns what a row contributes to all views. `sale` is set if the row belongs to a performance.
@@ -132,6 +136,7 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             }
         }
         (SourceRow::Renewal(renewal), _) => names::post_renewal(&mut entries, renewal),
+        (SourceRow::Customer(customer), _) => names::post_customer(&mut entries, customer),
         (SourceRow::OldBarcode(old), _) => {
             lookup::post_barcode(&mut entries, old);
             door_lists::add_barcode(&mut entries, old);

@@ -1,12 +1,14 @@
-//! Subscribers who have not renewed, and one way to read their names and those in orders.
+//! Customer records, subscribers who have not renewed, and one way to read their names and those in orders.
 //!
 //! A renewal does not name its seller, so the scopes of [`View::Subscribers`] have none.
 //!
-//! | key | value |
-//! |---|---|
-//! | [term](super::terms), 0, package, renewal | package, folded name, line feed, folded e-mail address |
+//! | view | key | value |
+//! |---|---|---|
+//! | [`View::Subscribers`] | [term](super::terms), 0, package, renewal | package, folded name, line feed, folded e-mail address |
+//! | [`View::CustomerNames`] | term, 0, customer | 0, folded name, line feed, folded e-mail address |
 
 use marquee_ledger::FatalError;
+use marquee_ledger::customers::Customer;
 use marquee_ledger::packages::{Renewal, RenewalStatus};
 
 use super::orders::split_recency;
@@ -23,15 +25,17 @@ pub enum NameList {
     Orders(Scope),
     /// The subscribers of all sellers at the venue with this number.
     Subscribers(u32),
+    /// The customer records of a seller at a venue, under their name and current e-mail address.
+    Customers(Scope),
 }
 
 /// A posting of a [`NameList`].
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct NameEntry {
-    /// The id of the order or renewal.
+    /// The id of the order, renewal or customer.
     pub id: u128,
-    /// The id of the order's performance, or of the renewal's package.
+    /// The id of the order's performance, or of the renewal's package. 0 for a customer.
     pub parent: u128,
     /// The person who has the term.
     pub person: Person,
@@ -56,7 +60,7 @@ impl SalesIndex {
             let row = row?;
             let id = match list {
                 NameList::Orders(_) => split_recency(&Posting::order_of(&row)?).1.0,
-                NameList::Subscribers(_) => {
+                NameList::Subscribers(_) | NameList::Customers(_) => {
                     id_at(row.key(), row.key().len().saturating_sub(size_of::<u128>()))?
                 }
             };
@@ -69,10 +73,22 @@ impl SalesIndex {
     fn scan_names(&self, list: NameList, prefix: &[u8]) -> Result<IndexRows, FatalError> {
         let (view, scope) = match list {
             NameList::Orders(scope) => (View::Terms, scope),
+            NameList::Customers(scope) => (View::CustomerNames, scope),
             NameList::Subscribers(venue) => (View::Subscribers, lookup::scope(venue)),
         };
         self.scan(view, &[scope], &KeyRange::prefixed(prefix), Direction::Ascending)
     }
+}
+
+pub(super) fn post_customer(entries: &mut Entries, customer: &Customer) {
+    let Customer { id, seller, name, email, contact, .. } = customer;
+    let scope = Scope::new(id.partition(), *seller);
+    let person = Person::new(name, email);
+    for term in person.terms() {
+        let key: [&[u8]; 3] = [&term, &[0], &id.0.to_be_bytes()];
+        entries.post(View::CustomerNames, scope, &key, person.encode(0));
+    }
+    phones::post(entries, View::CustomerPhones, scope.venue, [id.0, seller.0], &contact.phone.text);
 }
 
 pub(super) fn post_renewal(entries: &mut Entries, renewal: &Renewal) {

@@ -1,4 +1,4 @@
-//! Orders and subscribers by phone number. The scopes have no seller, because the rows do not name one.
+//! Orders, subscribers and customers by phone number. The scopes have no seller, because the rows do not name one.
 //!
 //! A number is posted under its last digits, which are the same with and without a country code.
 //!
@@ -6,8 +6,9 @@
 //! |---|---|
 //! | [`View::OrderPhones`] | last digits, order, the performance for an answer or 0 for contact details, all digits |
 //! | [`View::SubscriberPhones`] | last digits, renewal, package, all digits |
+//! | [`View::CustomerPhones`] | last digits, customer, seller, all digits |
 
-use marquee_ledger::{FatalError, Order, OrderId, PackageId, RenewalId};
+use marquee_ledger::{CustomerId, FatalError, Order, OrderId, OrganizationId, PackageId, RenewalId};
 
 use super::lookup::{ORDERS_PER_NUMBER_MAX, scope};
 use crate::sales_index::entries::Entries;
@@ -22,7 +23,8 @@ const NUMBERS_PER_TEXT_MAX: usize = 4;
 const ID_BYTES: usize = size_of::<u128>();
 
 impl SalesIndex {
-    /// Returns the newest orders of any seller whose contact details or answers have a phone number of `text`.
+    /// Returns the newest orders of any seller whose answers or copies of contact details have a phone number of `text`.
+    /// Linked orders are found through [`customers_by_phone`](Self::customers_by_phone).
     ///
     /// # Errors
     /// Fails on a storage error or a corrupt row.
@@ -44,6 +46,22 @@ impl SalesIndex {
     ) -> Result<Vec<(PackageId, RenewalId)>, FatalError> {
         let owners = self.phone_owners(View::SubscriberPhones, venues, text)?;
         Ok(owners.into_iter().map(|(renewal, package)| (PackageId(package), RenewalId(renewal))).collect())
+    }
+
+    /// Returns the customers who have a phone number of `text`, each with their seller.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn customers_by_phone(
+        &self,
+        venues: &[u32],
+        text: &str,
+    ) -> Result<Vec<(OrganizationId, CustomerId)>, FatalError> {
+        let owners = self.phone_owners(View::CustomerPhones, venues, text)?;
+        Ok(owners
+            .into_iter()
+            .map(|(customer, seller)| (OrganizationId(seller), CustomerId(customer)))
+            .collect())
     }
 
     /// Returns the two ids of the matching keys, in ascending order.
