@@ -249,6 +249,9 @@ fn render_record(difference: &RecordDifference) -> Option<CatalogChange> {
         RecordDifference::Subscribers(package, subscribers) => {
             ("package", package.to_string(), subscribers.iter().map(|(_name, at_ms)| *at_ms).max()?)
         }
+        RecordDifference::Customer(id, changes) => {
+            ("customer", id.to_string(), changes.iter().map(|(_change, at_ms)| *at_ms).max()?)
+        }
         _ => return None,
     };
     let name = describe_difference(difference);

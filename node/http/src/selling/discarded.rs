@@ -48,7 +48,7 @@ pub struct DiscardedChangeBody {
     #[schema(value_type = Vec<String>)]
     pub order_ids: Vec<OrderId>,
     /// The parts that the ledger lacks: `order`, `payment` (also a cancellation or refund), `transfer`, `scan`,
-    /// `contact`, `canceled_performance`, `card` or `subscriber_contact`.
+    /// `contact`, `canceled_performance`, `card`, `subscriber_contact` or `customer`.
     /// Empty if the change is explained, for example by a rebooking. `unreadable_log` stands
     /// for all changes of a venue, if the restore could not read them.
     pub differences: Vec<String>,
@@ -58,7 +58,7 @@ pub struct DiscardedChangeBody {
     pub tickets_discarded: u64,
     /// Its payments minus its refunds in the discarded history; null for a performance.
     pub paid: Option<MoneyBody>,
-    /// For `card` and `subscriber_contact`, the difference in English; otherwise null. These changes cannot be adopted:
+    /// For `card`, `subscriber_contact` and `customer`, the difference in English; otherwise null. These changes cannot be adopted:
     /// staff repeat them, and you then dismiss them.
     #[serde(default)]
     pub description: Option<String>,
@@ -169,7 +169,7 @@ pub(super) async fn resolve_discarded_change(
     Ok(axum::Json(ChangeResolutionBody { outcome: resolution.outcome.to_owned(), reason: resolution.reason }))
 }
 
-/// Describes a card or a series' subscribers to the operator, whose staff must repeat the lost changes.
+/// Describes a card, a series' subscribers or a customer to the operator, whose staff must repeat the lost changes.
 pub(crate) fn describe_difference(difference: &RecordDifference) -> String {
     match difference {
         RecordDifference::Card(lost, current) => format!(
@@ -180,6 +180,10 @@ pub(crate) fn describe_difference(difference: &RecordDifference) -> String {
         RecordDifference::Subscribers(_package, subscribers) => {
             let names: Vec<String> = subscribers.iter().map(|(name, _at_ms)| format!("{name:?}")).collect();
             format!("Corrected contact details are missing for: {}.", names.join(", "))
+        }
+        RecordDifference::Customer(id, changes) => {
+            let names: Vec<&str> = changes.iter().map(|(change, _at_ms)| change.name()).collect();
+            format!("These changes to customer {id} are missing: {}.", names.join(", "))
         }
         _ => String::new(),
     }

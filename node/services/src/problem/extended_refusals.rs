@@ -3,6 +3,7 @@
 use marquee_ledger::attendees::NamingRefusal;
 use marquee_ledger::basket::BasketRefusal;
 use marquee_ledger::commerce::StatementRefusal;
+use marquee_ledger::customers::CustomerRefusal;
 use marquee_ledger::{ExtendedRefusal, Refusal};
 
 use super::{Problem, kinds};
@@ -17,6 +18,7 @@ impl From<ExtendedRefusal> for Problem {
             ExtendedRefusal::Basket(refusal) => refusal.into(),
             ExtendedRefusal::Package(refusal) => refusal.into(),
             ExtendedRefusal::Statement(refusal) => refusal.into(),
+            ExtendedRefusal::Customer(refusal) => refusal.into(),
             ExtendedRefusal::Contact(invalid) => invalid.into(),
             ExtendedRefusal::Card { index, reason } => Self::from(reason).with_extension("index", index),
             ExtendedRefusal::Import(refusal) => Self::new(kinds::IMPORT_CONFLICT).detail(refusal.to_string()),
@@ -43,9 +45,10 @@ impl From<ExtendedRefusal> for SalesError {
         #[allow(clippy::wildcard_enum_match_arm, reason = "no caller expects the others")]
         match refusal {
             ExtendedRefusal::Base(refusal) => Self::Refused(refusal),
-            ExtendedRefusal::Naming(_) | ExtendedRefusal::PeriodTooLong | ExtendedRefusal::Contact(_) => {
-                Self::Refused(Refusal::Invalid(refusal.to_string()))
-            }
+            ExtendedRefusal::Naming(_)
+            | ExtendedRefusal::PeriodTooLong
+            | ExtendedRefusal::Contact(_)
+            | ExtendedRefusal::Customer(_) => Self::Refused(Refusal::Invalid(refusal.to_string())),
             other => unexpected_outcome(&other),
         }
     }
@@ -62,6 +65,20 @@ impl From<BasketRefusal> for Problem {
                 about_hold(Self::invalid("/holds", "must list each hold once"), hold)
             }
             BasketRefusal::PaidSeparately(hold) => about_hold(Self::new(kinds::PAID_SEPARATELY), hold),
+            _ => Self::unexpected(&refusal),
+        }
+    }
+}
+
+impl From<CustomerRefusal> for Problem {
+    fn from(refusal: CustomerRefusal) -> Self {
+        match refusal {
+            CustomerRefusal::Unknown | CustomerRefusal::OtherSeller => Self::not_found("customer"),
+            CustomerRefusal::OtherVenue | CustomerRefusal::SameCustomer | CustomerRefusal::TooMany => {
+                Self::new(kinds::CUSTOMER_CONFLICT).detail(refusal.to_string())
+            }
+            CustomerRefusal::InvalidText => Self::invalid("", &refusal.to_string()),
+            CustomerRefusal::NoPendingEmail => Self::new(kinds::EMAIL_CHANGE_ENDED),
             _ => Self::unexpected(&refusal),
         }
     }

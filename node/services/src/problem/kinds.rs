@@ -166,6 +166,10 @@ kinds! {
         "Stop promoting another event first.";
     SEATS_IN_USE = 409 "seats-in-use", "The change would remove seats that are in use",
         "Leave these seats unchanged, or first cancel the holds and bookings that use them.";
+    CUSTOMER_CONFLICT = 409 "customer-conflict", "These customers or records cannot be combined",
+        "Choose two different customers of one seller at the same venue.";
+    EMAIL_CHANGE_ENDED = 410 "email-change-ended", "The e-mail address can no longer be confirmed",
+        "Ask the seller's staff to enter the e-mail address again.";
     IMPORT_CONFLICT = 409 "import-conflict", "The import can no longer be continued or undone",
         "Start a new import, or cancel the imported orders one by one.";
     CARD_PRODUCT_SOLD = 409 "card-product-sold", "The gift card or pass has orders",
