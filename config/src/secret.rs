@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
 use zeroize::Zeroizing;
 
 /// A secret string, such as an API key or a webhook signing secret. It is redacted in debug output and zeroed
@@ -39,8 +39,7 @@ impl fmt::Debug for Secret {
 }
 
 /// The source of a secret. In TOML: `{ file = "/run/secrets/x" }`, `{ env = "X" }` or `{ text = "…" }`.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SecretSource {
     /// A file, ideally readable only by the node's user. Surrounding whitespace is ignored.
     File(PathBuf),
@@ -48,6 +47,25 @@ pub enum SecretSource {
     Env(String),
     /// A literal value in the configuration file, for tests and demos.
     Text(Secret),
+}
+
+#[derive(Deserialize)]
+#[serde(remote = "SecretSource", rename_all = "snake_case")]
+enum SecretForms {
+    File(PathBuf),
+    Env(String),
+    Text(Secret),
+}
+
+impl<'de> Deserialize<'de> for SecretSource {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        // The derived errors quote the value.
+        SecretForms::deserialize(deserializer).map_err(|_quotes_secret| {
+            de::Error::custom(
+                r#"write a secret as { file = "PATH" }, { env = "NAME" } or { text = "SECRET" }"#,
+            )
+        })
+    }
 }
 
 /// Error returned when a secret cannot be read.
@@ -105,6 +123,17 @@ mod tests {
     fn a_secret_does_not_show_in_debug_output() {
         let source = SecretSource::Text(Secret::new("hunter2".to_owned()));
         assert!(!format!("{source:?}").contains("hunter2"));
+    }
+
+    #[test]
+    fn a_secret_in_a_wrong_form_is_not_printed() {
+        for value in [r#""7734""#, "7734", "{ text = 7734 }", r#"{ 7734 = "" }"#, r#"["7734"]"#] {
+            for key in ["cluster.payments.api_key", "cluster.archive.session_token"] {
+                let error = crate::Settings::parse(&format!("{key} = {value}"), "x").unwrap_err().to_string();
+                assert!(error.contains(&format!("{key}: write a secret as")), "{error}");
+                assert!(!error.contains("7734"), "{error}");
+            }
+        }
     }
 
     #[test]
