@@ -225,6 +225,7 @@ routes! {
     DELETE "/v1/accounts/{id}"                                    Id       SignedIn                    Usual Small Api  1 Never  NoStore Change("accounts.delete") => ACCOUNT_DELETE;
     GET    "/v1/accounts/me/export"                               Session  SignedIn                    Usual Small Api  4 Report NoStore Off    => ACCOUNT_EXPORT;
     PUT    "/v1/accounts/{id}/roles"                              Id       Operator                    Usual Small Api  1 Never  NoStore Change("accounts.roles.update") => ACCOUNT_ROLES;
+    POST   "/v1/accounts/{id}/sign-out"                           Id       Operator                    Usual Small Api  1 Never  NoStore Change("accounts.sign-out.create") => ACCOUNT_SIGN_OUT;
     GET    "/v1/accounts/me/two-factor"                           Session  SignedIn                    Usual Small Api  1 Never  NoStore Off    => TWO_FACTOR;
     POST   "/v1/accounts/me/two-factor"                           Session  SignedIn                    Usual Small Api  1 Never  NoStore Off    => TWO_FACTOR_POST;
     DELETE "/v1/accounts/me/two-factor"                           Session  SignedIn                    Usual Small Api  1 Never  NoStore Off    => TWO_FACTOR_DELETE;
@@ -600,6 +601,7 @@ routes! {
     GET    "/support"                                             Anywhere SignedIn                    Usual Small Page 1 Never  NoStore Read("support.view") => PAGE_SUPPORT;
     GET    "/support/accounts"                                    FullNode Support                     Usual Small Page 1 Never  NoStore Read("support.accounts.view") => SUPPORT_ACCOUNTS;
     POST   "/support/accounts/{id}/roles"                         Id       Operator                    Usual Small Page 1 Never  NoStore Change("support.accounts.roles.submit") => SUPPORT_ACCOUNT_ROLES;
+    POST   "/support/accounts/{id}/sign-out"                      Id       Operator                    Usual Small Page 1 Never  NoStore Change("support.accounts.sign-out.submit") => SUPPORT_ACCOUNT_SIGN_OUT;
     GET    "/support/{id}"                                        Anywhere SignedIn                    Usual Small Page 1 Never  NoStore Read("support.view") => PAGE_SUPPORT_CONVERSATION;
     POST   "/support/{id}"                                        Anywhere SignedIn                    Usual Small Page 1 Never  NoStore Change("support.update") => PAGE_SUPPORT_CONVERSATION_POST;
     GET    "/support/orders/{id}"                                 Id       Support                     Usual Small Page 1 Never  NoStore Read("bookings.view") => SUPPORT_ORDER;

@@ -44,6 +44,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::ACCOUNT_PATCH, routes!(update_account))
         .api_route(&routes::ACCOUNT_DELETE, routes!(delete_account))
         .api_route(&routes::ACCOUNT_ROLES, routes!(set_roles))
+        .api_route(&routes::ACCOUNT_SIGN_OUT, routes!(sign_out_account))
 }
 
 /// An account.
@@ -360,6 +361,19 @@ async fn set_roles(
     let version = version.and_then(IfMatch::version);
     let account = use_cases::set_roles(&context, subject.account, version, roles).await?;
     Ok(([etag_header(&account)], axum::Json(account_body(&account))).into_response())
+}
+
+/// End an account's sessions
+///
+/// For operators. Signs the account out on all devices. Its password stays valid.
+#[utoipa::path(
+    post, path = routes::ACCOUNT_SIGN_OUT.path, tag = "accounts",
+    params(("id" = String, Path, description = "An account's id")),
+    responses((status = 204, description = "The account has no session")),
+)]
+async fn sign_out_account(context: RequestContext, subject: TargetAccount) -> Result<StatusCode, Problem> {
+    use_cases::end_sessions(&context, subject.account).await?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 fn etag_header(account: &Account) -> (HeaderName, HeaderValue) {

@@ -200,6 +200,16 @@ impl MessageComposer {
         }
     }
 
+    pub(crate) fn compose_password_notice(&self, texts: Texts) -> EmailContent {
+        let page = format!("{}/forgotten-password", self.0.shop_url());
+        EmailContent {
+            paragraphs: vec![texts.t("email-password-changed-text").into_owned()],
+            action: Some((texts.t("choose-password").into_owned(), page)),
+            foot: texts.t("two-factor-email-foot").into_owned(),
+            ..EmailContent::with_title(texts, texts.t("email-password-changed").into_owned())
+        }
+    }
+
     /// Composes a sign-in alert with the time, the device, and links to end the session.
     fn compose_sign_in_alert(&self, texts: Texts, agent: &UserAgent, at_ms: u64) -> EmailContent {
         let when = texts.format_time(at_ms, &TimeZone::UTC, 0).text;

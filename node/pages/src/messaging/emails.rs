@@ -236,6 +236,7 @@ impl MessageComposer {
                 Some(self.compose_lost_payment(texts, *order, *performance, *paid))
             }
             ExtendedSubject::PayoutConnected(id) => Some(self.compose_payout_confirmation(texts, *id)),
+            ExtendedSubject::PasswordChanged(_account) => Some(self.compose_password_notice(texts)),
             ExtendedSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))
             }

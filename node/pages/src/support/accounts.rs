@@ -1,4 +1,5 @@
-//! `/support/accounts`: support and operators find an account by its e-mail address, and operators set its roles.
+//! `/support/accounts`: support and operators find an account by its e-mail address, and operators set its roles
+//! or end its sessions.
 
 use askama::Template;
 use axum::response::Response;
@@ -11,7 +12,9 @@ use marquee_state::accounts::{Account, EmailAddress, Role};
 use serde::Deserialize;
 
 use crate::organizer::PurchaseRow;
-use crate::web::visit::{NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to};
+use crate::web::visit::{
+    EmptyForm, NavItem, PageContext, PageLayout, PostedForm, ok_within_timeout, redirect_to,
+};
 
 /// Purchases per page.
 const PAGE_SIZE: usize = 20;
@@ -24,6 +27,7 @@ struct AccountsPage {
     found: Option<AccountView>,
     /// Whether changing roles requires the operator's one-time code.
     needs_code: bool,
+    is_signed_out: bool,
 }
 
 struct AccountView {
@@ -55,6 +59,8 @@ struct RoleChoice {
 pub(super) struct AccountQuery {
     #[serde(default)]
     email: String,
+    /// Present after the account's sessions were ended.
+    signed_out: Option<String>,
 }
 
 /// An account's new roles, as checkboxes.
@@ -71,7 +77,7 @@ pub(super) struct RolesForm {
 /// Shows the search form and the account that it finds.
 pub(super) async fn find_account(
     page_context: PageContext,
-    Query(AccountQuery { email }): Query<AccountQuery>,
+    Query(AccountQuery { email, signed_out }): Query<AccountQuery>,
     page: Pagination,
 ) -> Result<Response, Problem> {
     let before = page.decode_cursor::<OrderId>()?;
@@ -88,6 +94,7 @@ pub(super) async fn find_account(
         search: email,
         found,
         needs_code,
+        is_signed_out: signed_out.is_some(),
     })
 }
 
@@ -107,8 +114,22 @@ pub(super) async fn set_roles(
     ];
     let roles = checkboxes.into_iter().flatten().collect();
     let account = use_cases::set_roles(&context, id, Some(form.version), roles).await?;
+    Ok(redirect_to(&account_url(&account)))
+}
+
+/// Ends all of an account's sessions.
+pub(super) async fn sign_out(
+    page_context: PageContext,
+    Id(id): Id<AccountId>,
+    _posted: PostedForm<EmptyForm>,
+) -> Result<Response, Problem> {
+    let account = use_cases::end_sessions(&page_context.context(), id).await?;
+    Ok(redirect_to(&format!("{}&signed_out=1", account_url(&account))))
+}
+
+fn account_url(account: &Account) -> String {
     let email: String = form_urlencoded::byte_serialize(account.email.as_str().as_bytes()).collect();
-    Ok(redirect_to(&format!("{}?email={email}", routes::SUPPORT_ACCOUNTS.path)))
+    format!("{}?email={email}", routes::SUPPORT_ACCOUNTS.path)
 }
 
 async fn build_view(page_context: &PageContext, account: &Account, before: Option<OrderId>) -> AccountView {

@@ -19,6 +19,7 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::PAGE_SUPPORT, queue::show_queue)
         .route(&routes::SUPPORT_ACCOUNTS, accounts::find_account)
         .route(&routes::SUPPORT_ACCOUNT_ROLES, accounts::set_roles)
+        .route(&routes::SUPPORT_ACCOUNT_SIGN_OUT, accounts::sign_out)
         .route(&routes::PAGE_SUPPORT_CONVERSATION, agent_view::show_conversation)
         .route(&routes::PAGE_SUPPORT_CONVERSATION_POST, agent_view::submit_agent_action)
 }

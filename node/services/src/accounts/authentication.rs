@@ -104,7 +104,11 @@ pub async fn reset_password(
 ) -> Result<SignInStep, Problem> {
     context.count_sign_up(context.ip)?;
     let link = AccountLink::parse_reset_token(token, context.request_secret(), context.now_ms());
+    let account = link.as_ref().map(|link| link.account);
     let email = context.accounts().reset_password(link, password.clone()).await?;
+    if let Some(account) = account {
+        emails::queue_password_notice(context, account);
+    }
     to_step(email.folded(), context.accounts().sign_in_with(request, &[email], password).await)
 }
 
@@ -120,7 +124,11 @@ pub async fn revert_email_change(
     password: Password,
 ) -> Result<SignInStep, Problem> {
     context.count_sign_up(context.ip)?;
+    let account = link.as_ref().map(|link| link.account);
     let email = context.accounts().revert_email_change(link, password.clone()).await?;
+    if let Some(account) = account {
+        emails::queue_password_notice(context, account);
+    }
     to_step(email.folded(), context.accounts().sign_in_with(request, &[email], password).await)
 }
 

@@ -4,11 +4,14 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_ledger::AccountId;
 use marquee_state::accounts::second_factor::{OneTimeCode, SecondFactorNotice};
 use marquee_state::accounts::{Account, Claims, UserAgent};
+use marquee_state::messages::{ExtendedCommand, ExtendedDraft, ExtendedSubject};
 
 use crate::RequestContext;
 use crate::accounts::{email_change, new_device_alerts, second_factor};
 use crate::messaging::notice_retries::queue_notice;
 use crate::selling::unpaid_limit::ClientNetwork;
+
+const DAY_MS: u64 = 86_400_000;
 
 /// Queues a confirmation e-mail if the account has an unconfirmed e-mail address. A failure is not retried, because
 /// the user can request another one.
@@ -36,6 +39,26 @@ pub fn queue_sign_in_alert(context: &RequestContext, session: Claims, agent: Use
 pub fn queue_second_factor_notice(context: &RequestContext, account: AccountId, notice: SecondFactorNotice) {
     spawn(context, account, "two-factor notice", move |replica, language| async move {
         second_factor::notify_owner(&replica, account, notice, &language).await
+    });
+}
+
+/// Queues an e-mail about an account's new password. Call it on the account's group.
+pub(super) fn queue_password_notice(context: &RequestContext, id: AccountId) {
+    spawn(context, id, "password notice", move |replica, language| async move {
+        let Some(account) = replica.snapshot()?.accounts().account(id)? else { return Ok(()) };
+        // A stranger may have signed up with the e-mail address, and must not be able to flood it.
+        let cause = if email_change::is_claimable(&replica, &account) {
+            format!("password changed {id} on day {}", replica.now_ms() / DAY_MS)
+        } else {
+            format!("password changed {id} {}", account.version)
+        };
+        let about = ExtendedSubject::PasswordChanged(id);
+        let draft = ExtendedDraft::new(account.email, &language, about, &[cause.as_bytes()]);
+        match replica.submit_extended(None, ExtendedCommand::Queue(Box::new(draft))).await {
+            // A retry would report the change long after it happened.
+            Ok(_) | Err(Failure::TooNew { .. }) => Ok(()),
+            Err(failure) => Err(failure),
+        }
     });
 }
 

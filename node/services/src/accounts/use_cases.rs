@@ -4,11 +4,11 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::erasure::RetainedData;
 use marquee_ledger::{AccountId, RequestKey};
 use marquee_state::accounts::second_factor::{SecondFactorNotice, TotpSecret};
-use marquee_state::accounts::{Account, EmailAddress, Password, Role, Roles};
+use marquee_state::accounts::{Account, Command, EmailAddress, Password, Role, Roles};
 
 use crate::accounts::authentication::limit_guesses;
 use crate::accounts::email_change::is_claimable;
-use crate::accounts::emails::queue_second_factor_notice;
+use crate::accounts::emails::{queue_password_notice, queue_second_factor_notice};
 use crate::accounts::{AccountPatch, Error, load_account, second_factor};
 use crate::organizations::team;
 use crate::quotas::Quotas;
@@ -44,8 +44,13 @@ pub async fn update(
         None => Quotas::none(context.node()),
     };
     patch.language = context.email_language();
-    let has_password = patch.current_password.is_some();
-    quotas.enforce(None, limited(context, has_password, accounts.update(by, id, version, patch))).await
+    let (has_password, sets_password) = (patch.current_password.is_some(), patch.password.is_some());
+    let update = limited(context, has_password, accounts.update(by, id, version, patch));
+    let account = quotas.enforce(None, update).await?;
+    if sets_password {
+        queue_password_notice(context, id);
+    }
+    Ok(account)
 }
 
 /// Deletes an account, and starts anonymizing its orders and removing its reviews. Returns the data that stays in the
@@ -88,6 +93,18 @@ pub async fn set_roles(
     let by = context.require(Role::Operator)?;
     context.confirm(None).await?;
     Ok(context.accounts().set_roles(by, id, version, roles).await?)
+}
+
+/// Signs an account out on all devices.
+///
+/// # Errors
+/// `forbidden` unless the caller is an operator, or `unknown-account`.
+#[compile_once]
+pub async fn end_sessions(context: &RequestContext, id: AccountId) -> Result<Account, Problem> {
+    context.require(Role::Operator)?;
+    let command = Command::EndSessions { account: id, except: None };
+    context.replica().submit_accounts(None, command).await?.map_err(Error::from)?;
+    Ok(load_account(context.replica(), id)?)
 }
 
 /// Returns the key to enroll, and the account's name for the authenticator app.

@@ -166,6 +166,7 @@ async fn email_change_is_confirmed_at_the_new_address_and_reverted_from_the_old(
     let page = ann.follow(&back).await;
     assert!(body_text(&page).contains("ann@example.com") && !body_text(&page).contains("eve@example.org"));
     show.get(ACCOUNT_PATH, &asks[..1]).await.assert_problem(401, "session-ended");
+    wait_for_email(&catcher, "ann@example.com", "Your password was changed").await;
     let mut late = Browser::new(&show.house);
     let form = late.get(&warned).await;
     let again = late.submit(&form, "/keep-address", &kept).await;

@@ -232,7 +232,7 @@ async fn an_operator_declines_approves_and_suspends_on_the_pages() {
 }
 
 #[tokio::test]
-async fn support_finds_an_account_and_only_operators_change_its_roles() {
+async fn support_finds_an_account_and_only_operators_change_its_roles_or_end_its_sessions() {
     let show = SalesFixture::with_fast_hashing().await;
     let ann = show.sign_up("ann@example.com", "Ann").await;
     let (search, agent) = ("accounts?email=ANN@example.com", show.bearer(STRANGER, &[Role::Support]));
@@ -256,6 +256,13 @@ async fn support_finds_an_account_and_only_operators_change_its_roles() {
     }
     let found = call_ok(&show, &agent, "GET", search, Value::Null).await;
     assert_eq!(found["items"][0]["roles"], json!(["customer", "box_office"]));
+
+    assert_eq!(call(&show, &ann, "GET", "accounts/me", Value::Null).await.status, 200);
+    let mut operator = signed_in_browser(&show.house, STRANGER, &[Role::Operator]);
+    let page = operator.get("/support/accounts?email=ann@example.com").await;
+    let ended = operator.submit(&page, &format!("/support/accounts/{id}/sign-out"), &[]).await;
+    assert!(body_text(&operator.follow(&ended).await).contains("The account was signed out"));
+    assert_eq!(call(&show, &ann, "GET", "accounts/me", Value::Null).await.status, 401);
     show.close().await;
 }
 

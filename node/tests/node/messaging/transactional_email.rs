@@ -176,6 +176,18 @@ async fn password_reset_link_works_once() {
     assert_eq!(show.post("/v1/sessions", &[], &session("a staple of horses")).await.status, 201);
     let links = catcher.messages().into_iter().filter(|letter| letter.subject == "Choose a new password");
     assert_eq!(links.count(), 1, "repeated requests send one e-mail");
+    wait_for_email(&catcher, "ann@example.com", "Your password was changed").await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_password_change_notifies_the_account() {
+    let (show, catcher) = start_with_mail().await;
+    let ann = show.sign_up("ann@example.com", "Ann Archer").await;
+    let change = json!({"current_password": PASSWORD, "password": "a staple of horses"});
+    let headers = [("authorization", ann.as_str()), ("if-match", "*")];
+    assert_eq!(show.send("PATCH", "/v1/accounts/me", &headers, &change).await.status, 200);
+    wait_for_email(&catcher, "ann@example.com", "Your password was changed").await;
     show.close().await;
 }
 

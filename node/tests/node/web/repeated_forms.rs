@@ -136,6 +136,7 @@ const REPLAYED: &[&str] = &[
     "/sell",
     "/sign-in/code",
     "/sign-up",
+    "/support/accounts/{id}/sign-out",
     "/support/orders/{id}/answers",
     "/support/orders/{id}/attendees",
     "/support/orders/{id}/buyer",
