@@ -203,8 +203,9 @@ pub(crate) trait CustomerRows {
     }
 }
 
-/// Compares names or e-mail addresses.
-pub(crate) fn is_same_text(one: &str, other: &str) -> bool {
+/// Compares names or e-mail addresses as the rule of identity does, ignoring case and the amount of white space.
+#[must_use]
+pub fn is_same_text(one: &str, other: &str) -> bool {
     fold_text(one) == fold_text(other)
 }
 

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::identity::{CustomerRows, Match, is_same_text};
-use super::rows::FormerCustomer;
+use super::rows::{CustomerLink, FormerCustomer};
 use super::{Customer, CustomerChange, RecordPerson};
 use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
@@ -40,6 +40,19 @@ impl Reader<'_> {
     /// Returns the person whom a record names, or `None` if it does not exist or names nobody.
     pub fn record_person(&self, record: CustomerRecord) -> Result<Option<RecordPerson>, FatalError> {
         self.person_in(record)
+    }
+
+    /// Returns whether an order has a [copy](RecordPerson::copy) of details, without decoding the order.
+    pub fn has_copy_of_details(&self, order: OrderId) -> Result<bool, FatalError> {
+        Ok(self.stored_extension(order)?.contact.last_entered_ms().is_some())
+    }
+
+    /// Returns one record that stores the customer's id. Every customer has one.
+    pub fn any_customer_record(&self, id: CustomerId) -> Result<Option<CustomerRecord>, FatalError> {
+        let items = CustomerLink::items_of(id);
+        let first =
+            self.with_office_table(|rows| rows.some::<CustomerLink>(id.scope(), *items.start(), 1))?;
+        Ok(first.into_iter().find(|(_item, link)| link.customer == id).map(|(_item, link)| link.record))
     }
 
     /// Returns the customer that a record belongs to: the one whose id it stores, or else the seller's customer with its

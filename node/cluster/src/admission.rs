@@ -199,6 +199,8 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::CustomerOrders(_)
             | ExtendedQuery::CustomerTotals(_)
             | ExtendedQuery::Contacts(_)
+            | ExtendedQuery::Person(_)
+            | ExtendedQuery::AccountDetails(_)
             | ExtendedQuery::SessionCredential(_)
             | ExtendedQuery::ClerkOffices(_)
             | ExtendedQuery::DiscardedChanges(_)

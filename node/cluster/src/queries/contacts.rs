@@ -1,23 +1,26 @@
-//! Collects the [contact details](marquee_ledger::contact) that are stored with the orders and renewals of e-mail addresses.
+//! The records and [contact details](marquee_ledger::contact) of a customer, and their lookup by e-mail address.
+
+use std::cmp::Reverse;
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
+use marquee_ledger::customers::{
+    Customer, CustomerAction, CustomerCommand, CustomerRef, MAX_LISTED_RECORDS, is_same_text,
+};
 use marquee_ledger::packages::Renewal;
-use marquee_ledger::{FatalError, Order, PackageId, RenewalId, levels};
-use marquee_search::fold::fold;
+use marquee_ledger::{Order, OrganizationId, levels};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::customers::is_purchase;
-use marquee_state::sales_index::views::names::NameList;
-use marquee_state::sales_index::views::orders::split_recency;
-use marquee_state::sales_index::views::terms::term;
 use serde::{Deserialize, Serialize};
 
-use super::customers::{CustomerReader, cursor_position};
+use super::customers::{CustomerOrders, CustomerReader};
 use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::people::PersonQuery;
 use crate::replica::{Failure, Replica, Snapshot};
 
-/// Fetches the records of each e-mail address, in the same sequence.
+/// Fetches the records of each e-mail address, in the same sequence. If people share one, it selects the buyer of the
+/// newest record. To select a person, use [`PersonQuery`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ContactsQuery {
     emails: Vec<String>,
@@ -27,22 +30,35 @@ pub struct ContactsQuery {
 /// A [`ContactsQuery`] for one group.
 pub type IndexedContacts = Indexed<ContactsQuery>;
 
-/// The records of one customer. Only a query [with history](ContactsQuery::with_history) fills more than `entries`.
+/// The records of one person. A query without history fills only `entries`, `customers` and the `unlinked` records
+/// that have copies of details.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CustomerRecords {
     /// The stored details without repetitions, those of the newest orders first.
     pub entries: Vec<(CustomerRecord, ContactDetails)>,
-    /// All orders, and the `renewals`.
+    /// All orders, renewals and reservations.
     pub all: Vec<CustomerRecord>,
     /// The orders that have an open balance, and one order of each subscription.
     pub orders: Vec<Order>,
     /// The renewals that were not completed, each with the name of its package.
     pub renewals: Vec<(String, Renewal)>,
+    /// The person's customer records. A venue has none until staff enter details or pick the person.
+    #[serde(default)]
+    pub customers: Vec<Customer>,
+    /// The records with the person's name that store no customer's id, so that a command must list them.
+    #[serde(default)]
+    pub unlinked: Vec<CustomerRecord>,
+    /// The records of `all` that another person has paid. Their buyers' data is not the customer's.
+    #[serde(default)]
+    pub paid_by_others: Vec<CustomerRecord>,
+    /// The orders of `all`, newest first, including unpaid ones. It has no cursor.
+    #[serde(default)]
+    pub history: CustomerOrders,
 }
 
 impl ContactsQuery {
-    /// Selects the contact details. It decodes only the orders that have any.
+    /// Selects the contact details.
     #[must_use]
     pub const fn new(emails: Vec<String>) -> Self {
         Self { emails, has_history: false }
@@ -53,32 +69,6 @@ impl ContactsQuery {
     pub fn with_history(self) -> Self {
         Self { has_history: true, ..self }
     }
-
-    fn read_orders(&self, reader: &CustomerReader<'_>, email: &str) -> Result<CustomerRecords, FatalError> {
-        let mut found = CustomerRecords::default();
-        reader.index.for_each_order_of_buyer(
-            &reader.scopes,
-            email,
-            &cursor_position(None),
-            &mut |position| {
-                let id = split_recency(&position).1;
-                let contact = reader.ledger.order_extension(id)?.contact;
-                if (self.has_history || found.is_new(&contact))
-                    && let Some(order) = reader.ledger.order(id)?
-                    && order.buyer.email.to_lowercase() == email
-                {
-                    if !order.is_undone_import() {
-                        found.add_entry(CustomerRecord::Order(id), contact);
-                    }
-                    if self.has_history {
-                        found.add_order(order);
-                    }
-                }
-                Ok(true)
-            },
-        )?;
-        Ok(found)
-    }
 }
 
 impl CustomerRecords {
@@ -87,30 +77,93 @@ impl CustomerRecords {
     pub fn contact(&self) -> ContactDetails {
         let mut newest = ContactDetails::default();
         self.entries.iter().rev().for_each(|(_record, contact)| newest.merge(contact));
+        self.customers.iter().for_each(|customer| newest.merge(&customer.contact));
         newest
     }
 
-    fn is_new(&self, contact: &ContactDetails) -> bool {
-        *contact != ContactDetails::default() && self.entries.last().is_none_or(|last| last.1 != *contact)
+    /// Returns the customer record at a venue.
+    #[must_use]
+    pub fn customer_at(&self, venue: u32) -> Option<&Customer> {
+        self.customers.iter().find(|customer| customer.id.partition() == venue)
     }
 
-    fn add_entry(&mut self, record: CustomerRecord, contact: ContactDetails) {
-        if self.is_new(&contact) {
+    /// Returns the commands that link the person's records at a venue and then apply `action`. Submit them in this
+    /// order. They create the customer if necessary. There are none if the venue has neither it nor an `unlinked` record.
+    #[must_use]
+    pub fn commands(
+        &self,
+        seller: OrganizationId,
+        venue: u32,
+        action: &CustomerAction,
+    ) -> Vec<CustomerCommand> {
+        let mut records = self.unlinked.clone();
+        records.retain(|record| record.partition() == venue);
+        let ids = self.customers.iter().map(|customer| customer.id).filter(|id| id.partition() == venue);
+        let mut targets: Vec<CustomerRef> = ids.map(CustomerRef::Id).collect();
+        if targets.is_empty() {
+            targets.extend(records.first().copied().map(CustomerRef::Record));
+        }
+        let mut commands = Vec::new();
+        for target in targets {
+            let mut batches = records.chunks(MAX_LISTED_RECORDS);
+            let last = batches.next_back().unwrap_or_default();
+            let links = batches.map(|batch| (CustomerAction::Link, batch));
+            for (action, batch) in links.chain([(action.clone(), last)]) {
+                let mut command = CustomerCommand::new(seller, target, action);
+                command.records = batch.to_vec();
+                commands.push(command);
+            }
+        }
+        commands
+    }
+
+    /// Adds the result of another group.
+    pub fn merge(&mut self, other: Self) {
+        let Self { entries, all, orders, renewals, customers, unlinked, paid_by_others, history } = other;
+        self.entries.extend(entries);
+        self.all.extend(all);
+        self.orders.extend(orders);
+        self.renewals.extend(renewals);
+        self.customers.extend(customers);
+        self.unlinked.extend(unlinked);
+        self.paid_by_others.extend(paid_by_others);
+        self.history.orders.extend(history.orders);
+        self.history.used_tickets.extend(history.used_tickets);
+        self.history.orders.sort_by_key(|order| Reverse((order.placed_at_ms, order.id)));
+    }
+
+    pub(super) fn add_entry(&mut self, record: CustomerRecord, contact: ContactDetails) {
+        if contact != ContactDetails::default() && self.entries.last().is_none_or(|last| last.1 != contact) {
             self.entries.push((record, contact));
         }
     }
 
-    fn add_order(&mut self, order: Order) {
-        self.all.push(CustomerRecord::Order(order.id));
-        let is_listed =
-            |other: &Order| other.purchase_id() == order.purchase_id() && other.kind().is_in_package();
-        let is_subscription = order.kind().is_in_package() && is_purchase(&order, u64::MAX);
-        if order.open_amount() > 0
-            || order.has_open_balance()
-            || (is_subscription && !self.orders.iter().any(is_listed))
-        {
-            self.orders.push(order);
+    /// Sorts `history`, and selects `orders` from it.
+    pub(super) fn sort_orders(&mut self) {
+        self.history.orders.sort_by_key(|order| Reverse((order.placed_at_ms, order.id)));
+        for order in &self.history.orders {
+            let is_listed =
+                |other: &Order| other.purchase_id() == order.purchase_id() && other.kind().is_in_package();
+            let is_subscription = order.kind().is_in_package() && is_purchase(order, u64::MAX);
+            if order.open_amount() > 0
+                || order.has_open_balance()
+                || (is_subscription && !self.orders.iter().any(is_listed))
+            {
+                self.orders.push(order.clone());
+            }
         }
+    }
+
+    /// A box office is trusted only for its own venues.
+    pub(super) fn is_within(&self, venues: &[u32]) -> bool {
+        let records = self.entries.iter().map(|entry| &entry.0).chain(&self.all).chain(&self.unlinked);
+        let orders = self.orders.iter().chain(&self.history.orders);
+        (records.map(|record| record.partition()))
+            .chain(orders.flat_map(|order| [order.id.partition(), order.performance.partition()]))
+            .chain(self.history.used_tickets.iter().map(|ticket| ticket.order().partition()))
+            .chain(self.renewals.iter().map(|(_name, renewal)| renewal.package.partition()))
+            .chain(self.customers.iter().map(|customer| customer.id.partition()))
+            .all(|venue| venues.contains(&venue))
     }
 }
 
@@ -126,38 +179,29 @@ impl IndexQuery for ContactsQuery {
         state: &Snapshot,
     ) -> Result<Self::Answer, Failure> {
         let reader = CustomerReader::new(selection, index, state)?;
-        let mut customers = Vec::new();
-        for email in self.emails.iter().map(|email| email.to_lowercase()) {
-            let mut found = self.read_orders(&reader, &email)?;
-            let prefix = [term(&fold(&email)), vec![0]].concat();
-            for venue in &selection.venues {
-                for posting in index.names(NameList::Subscribers(*venue), &prefix, usize::MAX)? {
-                    if let Some(package) = reader.ledger.package(PackageId(posting.parent))?
-                        && selection.seller.is_none_or(|seller| seller == package.seller)
-                        && let Some(renewal) = reader.ledger.renewal(package.id, RenewalId(posting.id))?
-                        && renewal.buyer.email.to_lowercase() == email
-                    {
-                        let record = CustomerRecord::Renewal(package.id, renewal.id);
-                        found.add_entry(record, renewal.contact.clone());
-                        if self.has_history {
-                            found.all.push(record);
-                            found.renewals.push((package.definition.name, renewal));
-                        }
-                    }
+        let read = |email: &String| -> Result<CustomerRecords, Failure> {
+            for record in reader.records_with_email(selection, email)? {
+                let person = reader.ledger.record_person(record)?;
+                let Some(person) = person.filter(|person| is_same_text(&person.buyer.email, email)) else {
+                    continue;
+                };
+                let query = PersonQuery::of_buyer(&reader.ledger, &person)?;
+                if self.has_history {
+                    return query.read(selection, index, state);
                 }
+                let mut found = query.read_details(selection, index, state)?;
+                for customer in found.customers.clone() {
+                    found.add_entry(record, customer.contact);
+                }
+                return Ok(found);
             }
-            customers.push(found);
-        }
-        Ok(customers)
+            Ok(CustomerRecords::default())
+        };
+        self.emails.iter().map(read).collect()
     }
 
     fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
-        answer.iter().all(|found| {
-            let records = found.entries.iter().map(|entry| entry.0).chain(found.all.iter().copied());
-            let orders =
-                found.orders.iter().flat_map(|order| [order.id.partition(), order.performance.partition()]);
-            records.map(CustomerRecord::partition).chain(orders).all(|venue| venues.contains(&venue))
-        })
+        answer.iter().all(|found| found.is_within(venues))
     }
 }
 
@@ -175,13 +219,17 @@ impl Replica {
         }
         let (groups, gaps) = self.query_index(selection, query).await;
         for group in groups {
-            for (customer, part) in customers.iter_mut().zip(group) {
-                customer.entries.extend(part.entries);
-                customer.all.extend(part.all);
-                customer.orders.extend(part.orders);
-                customer.renewals.extend(part.renewals);
-            }
+            customers.iter_mut().zip(group).for_each(|(customer, part)| customer.merge(part));
         }
         (customers, gaps)
+    }
+
+    /// Returns the records of one person at all selected venues.
+    #[compile_once]
+    pub async fn person_records(&self, selection: &Selection, query: PersonQuery) -> (CustomerRecords, Gaps) {
+        let (groups, gaps) = self.query_index(selection, query).await;
+        let mut records = CustomerRecords::default();
+        groups.into_iter().for_each(|part| records.merge(part));
+        (records, gaps)
     }
 }

@@ -40,7 +40,7 @@ pub struct Customer {
 }
 
 /// One page of a customer's orders.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CustomerOrders {
     /// Newest first.

@@ -73,6 +73,8 @@ extended_queries! {
     CustomerCandidates(crate::reports::customer_list::IndexedCandidates),
     CustomerOrders(super::customers::IndexedCustomerOrders),
     Contacts(super::contacts::IndexedContacts),
+    Person(super::people::IndexedPerson),
+    AccountDetails(super::account_details::IndexedAccountDetails),
     CustomerTotals(super::customers::IndexedCustomerTotals),
     SessionCredential(super::accounts::SessionCredentialQuery),
     ClerkOffices(super::branches::ClerkOfficesQuery),

@@ -6,6 +6,7 @@
 //!
 //! [`NodeContext::query`]: crate::context::NodeContext::query
 
+pub mod account_details;
 pub mod accounting;
 pub mod accounts;
 pub mod attendance;
@@ -38,6 +39,7 @@ pub mod orders;
 pub mod packages;
 pub mod payment_list;
 pub mod payments;
+pub mod people;
 pub mod phone_orders;
 pub mod promo_codes;
 pub mod rebalancing;

@@ -87,7 +87,8 @@ pub(crate) struct AccountExport {
     renewals: Vec<RenewalBody>,
     /// False if a venue could not be searched for renewals; repeat the export later.
     has_all_renewals: bool,
-    /// The phone numbers, postal addresses and notes that sellers store. Empty until your e-mail address is confirmed.
+    /// The phone numbers, postal addresses and notes that sellers store under your name and e-mail address. Empty until
+    /// that is confirmed. It omits a seller who knows several people under it.
     customer_details: Vec<ContactBody>,
     /// False if a venue could not be searched for such details; repeat the export later.
     has_all_customer_details: bool,

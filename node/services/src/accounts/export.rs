@@ -1,9 +1,10 @@
 //! Reads the caller's personal data for an export. Long histories are read in batches.
 
-use marquee_cluster::queries::contacts::{ContactsQuery, CustomerRecords};
+use marquee_cluster::queries::contacts::CustomerRecords;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
+use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::{ConversationId, OrderId};
 use marquee_state::accounts::event_lists::EventList;
 use marquee_state::accounts::{Account, Follow, Session};
@@ -57,7 +58,7 @@ pub struct AccountData {
     pub phone_messages: Vec<PhoneMessage>,
     /// The season ticket renewals of a confirmed e-mail address.
     pub subscriber: SubscriberData,
-    /// The contact details that sellers store for a confirmed e-mail address.
+    /// The contact details that sellers store under the account's name and confirmed e-mail address.
     pub customer: CustomerRecords,
     /// The venues that `customer` lacks.
     pub customer_gaps: Gaps,
@@ -78,16 +79,20 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
     let mut orders = next_orders(context, OrderFilter::Bought, None).await?;
     let records = RemoteRecords::for_page(replica, &mut orders).await;
     let account = context.accounts().read(claims, id)?;
-    let subscriber = if account.address.is_proved {
-        SubscriberData::find(replica, &context.selling().seller_selection(None), &account.email).await
+    let mut subscriber = SubscriberData::default();
+    let (customer, customer_gaps) = if account.address.is_proved {
+        let selection = context.selling().seller_selection(None);
+        subscriber = SubscriberData::find(replica, &selection, &account.email).await;
+        replica.account_details(&selection, account.email.to_string(), account.name.as_str().to_owned()).await
     } else {
-        SubscriberData::default()
+        Default::default()
     };
-    // Anybody can buy under another person's e-mail address, so an order proves no right to these details.
-    let query =
-        ContactsQuery::new(Vec::from_iter(account.address.is_proved.then(|| account.email.to_string())));
-    let (mut customers, customer_gaps) =
-        replica.customer_records(&context.selling().seller_selection(None), query).await;
+    for (_package, renewal) in &mut subscriber.renewals {
+        // A relative's renewal can have the same e-mail address.
+        if !customer.entries.iter().any(|(_record, own)| *own == renewal.contact) {
+            renewal.contact = ContactDetails::default();
+        }
+    }
     let reviewed = replica.snapshot()?.accounts().reviewed_events(id, usize::MAX).map_err(Failure::from)?;
     let mut reviews = Vec::new();
     for events in reviewed.chunks(REVIEW_BATCH_SIZE) {
@@ -113,7 +118,7 @@ pub async fn load_account_data(context: &RequestContext) -> Result<AccountData, 
         profile,
         phone_messages,
         subscriber,
-        customer: customers.pop().unwrap_or_default(),
+        customer,
         customer_gaps,
         orders,
         records,

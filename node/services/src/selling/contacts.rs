@@ -2,26 +2,30 @@
 //!
 //! A customer is named by one of their orders or renewals, and the functions run on a replica of its venue.
 
+use std::collections::BTreeSet;
+
 use futures_util::future::join_all;
 use marquee_cluster::audit_notes;
-use marquee_cluster::queries::contacts::{ContactsQuery, CustomerRecords};
-use marquee_cluster::queries::indexed::{Gaps, IndexQuery, Selection};
+use marquee_cluster::queries::contacts::CustomerRecords;
+use marquee_cluster::queries::indexed::{Gaps, Selection};
+use marquee_cluster::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::ExtendedCommand;
 use marquee_ledger::contact::{
     ContactDetails, ContactInput, InvalidContact, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS,
 };
 use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord, MAX_CORRECTED_RECORDS};
+use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, CustomerOutcome};
 use marquee_ledger::order::Buyer;
-use marquee_ledger::packages::{PackageRefusal, RenewalStatus};
+use marquee_ledger::packages::PackageRefusal;
+use marquee_ledger::{ExtendedCommand, ExtendedOutcome};
 use marquee_state::organizations::{Grant, Permission, Resource};
 use marquee_state::sanitize::normalize_text;
 
 use super::packages::authorize_package;
 use super::use_cases::{ActingAs, authorize_order};
 use crate::office::read_ledger;
-use crate::{Problem, RequestContext};
+use crate::{Problem, RequestContext, kinds};
 
 /// A customer as one member of the seller's staff may see them.
 #[non_exhaustive]
@@ -30,10 +34,16 @@ pub struct CustomerProfile {
     pub buyer: Buyer,
     /// The caller's permission at that record's seller.
     pub grant: Grant,
-    /// For a customer without an e-mail address, it has all orders.
+    /// The person's customer records, orders, renewals and reservations.
     pub records: CustomerRecords,
     /// The sales that `records` lacks.
     pub gaps: Gaps,
+    /// The record that names the customer.
+    pub record: CustomerRecord,
+    /// The customer's name, which `buyer` lacks if somebody else has paid. May be empty.
+    pub name: String,
+    /// The customer's current e-mail address. May be empty.
+    pub email: String,
 }
 
 /// Normalizes and validates details that staff have typed.
@@ -51,7 +61,7 @@ pub fn parse_contact(
     Ok(input)
 }
 
-/// Returns a customer with their records at all venues that the caller's `permission` covers.
+/// Returns the customer that a record belongs to, with their records at all venues that the caller's `permission` covers.
 ///
 /// # Errors
 /// If the caller is not authorized, or the record does not exist or names nobody.
@@ -62,34 +72,33 @@ pub async fn load_customer(
     permission: Permission,
 ) -> Result<CustomerProfile, Problem> {
     let replica = context.replica();
-    let (buyer, resource) = if let CustomerRecord::Renewal(package, id) = record {
+    let (resource, unknown) = if let CustomerRecord::Renewal(package, _id) = record {
         let seller = authorize_package(context, permission, package).await?.package.seller;
-        let renewal = read_ledger(replica, |ledger| ledger.renewal(package, id))?;
-        (renewal.ok_or(PackageRefusal::UnknownRenewal)?.buyer, Resource::AnyVenueOf(seller))
+        (Resource::AnyVenueOf(seller), PackageRefusal::UnknownRenewal.into())
     } else if let CustomerRecord::Order(id) = record {
         let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[permission])?;
-        let resource = Resource::sale(&order);
-        (order.buyer, resource)
+        (Resource::sale(&order), Problem::not_found("order"))
     } else {
         return Err(Problem::not_found("order"));
     };
     let grant = context.authorize(permission, resource)?;
-    if buyer.name.is_empty() && buyer.email.is_empty() {
-        return Err(Problem::not_found("order"));
-    }
-    let (records, gaps) = if buyer.email.is_empty() {
-        (read_linked_records(replica, record)?, Gaps::default())
-    } else {
-        let selection = context.selling().customer_selection(&grant);
-        let query = ContactsQuery::new(vec![buyer.email.clone()]).with_history();
-        let (mut found, gaps) = replica.customer_records(&selection, query).await;
-        (found.pop().unwrap_or_default(), gaps)
+    let Some(person) = read_ledger(replica, |ledger| ledger.record_person(record))? else {
+        return Err(unknown);
     };
-    Ok(CustomerProfile { buyer, grant, records, gaps })
+    let query = read_ledger(replica, |ledger| PersonQuery::of_record(ledger, &person))?;
+    let others =
+        if query.has_email() { context.selling().customer_selection(&grant).venues } else { Vec::new() };
+    let selection = Selection::new(Some(grant.organization), others.into_iter().chain([record.partition()]));
+    let (records, gaps) = replica.person_records(&selection, query).await;
+    let (name, email) = match records.customer_at(record.partition()) {
+        Some(customer) => (customer.name.clone(), customer.email.clone()),
+        None => (person.buyer.name.clone(), person.buyer.email.clone()),
+    };
+    Ok(CustomerProfile { buyer: person.buyer, grant, records, gaps, record, name, email })
 }
 
-/// Replaces the details that `input` changes, in all records of a customer, and returns the customer with them. A venue
-/// that does not respond keeps its older entries, which the new ones hide.
+/// Replaces the details that `input` changes at all venues, and returns the customer with them. A venue that does not
+/// respond keeps its older entries, which the new ones hide.
 ///
 /// # Errors
 /// As for [`load_customer`], or if the customer asked for erasure.
@@ -110,38 +119,26 @@ pub async fn correct_contact(
     if input.is_empty() {
         return Ok(customer);
     }
-    let mut records = customer.records.all;
-    records.retain(|other| *other != record);
-    records.insert(0, record);
-    records.sort_by_key(|other| (other.partition() != record.partition(), other.partition()));
-    let mut submissions = Vec::new();
-    for venue in records.chunk_by(|one, other| one.partition() == other.partition()) {
-        for batch in venue.chunks(MAX_CORRECTED_RECORDS) {
-            let correction = ContactCorrection::new(
-                batch[0].partition(),
-                batch.to_vec(),
-                customer.buyer.email.clone(),
-                input.clone(),
-            );
-            submissions.push(
-                context
-                    .replica()
-                    .submit_extended(None, ExtendedCommand::CorrectContact(Box::new(correction))),
-            );
-        }
-    }
-    let mut submissions = submissions.into_iter();
-    if let Some(own) = submissions.next() {
-        own.await?.result?;
-    }
+    let replica = context.replica();
+    customer.correct_at(replica, record.partition(), &input).await?;
     audit_notes::note_organization(Some(customer.grant.organization));
-    for failure in join_all(submissions).await.into_iter().filter_map(Result::err) {
-        tracing::warn!(?record, %failure, "failed to correct a customer's contact details at another venue; the new ones still override them");
+    let mut others: BTreeSet<u32> =
+        customer.records.entries.iter().map(|entry| entry.0.partition()).collect();
+    others.extend(customer.records.customers.iter().map(|known| known.id.partition()));
+    others.remove(&record.partition());
+    let corrections = others.into_iter().map(|venue| customer.correct_at(replica, venue, &input));
+    for problem in join_all(corrections).await.into_iter().filter_map(Result::err) {
+        tracing::warn!(
+            ?record,
+            code = problem.code(),
+            "failed to correct a customer's contact details at another venue; the new ones still override them"
+        );
     }
     load_customer(context, record, Permission::EditOrders).await
 }
 
-/// Returns a customer's newest details in this replica's part of a selection. It asks no other node, and it blocks.
+/// Returns the newest details of a record's buyer in this replica's part of a selection. It asks no other node, and it
+/// blocks. The record itself names the buyer.
 ///
 /// # Errors
 /// If storage fails.
@@ -149,33 +146,99 @@ pub fn read_local_contact(
     replica: &Replica,
     selection: &Selection,
     record: CustomerRecord,
-    buyer: &Buyer,
+    _buyer: &Buyer,
 ) -> Result<ContactDetails, Failure> {
     let state = replica.snapshot()?;
-    if buyer.email.is_empty() {
-        return Ok(state.ledger()?.linked_records(record, "")?.contact);
-    }
-    let found =
-        ContactsQuery::new(vec![buyer.email.clone()]).read(selection, &state.sales_index()?, &state)?;
-    Ok(found.first().map(CustomerRecords::contact).unwrap_or_default())
+    let ledger = state.ledger()?;
+    let Some(person) = ledger.record_person(record)? else { return Ok(ContactDetails::default()) };
+    let query = PersonQuery::of_buyer(&ledger, &person)?;
+    Ok(query.read_details(selection, &state.sales_index()?, &state)?.contact())
 }
 
-fn read_linked_records(replica: &Replica, record: CustomerRecord) -> Result<CustomerRecords, Failure> {
-    read_ledger(replica, |ledger| {
-        let linked = ledger.linked_records(record, "")?;
-        let mut records = CustomerRecords::default();
-        records.entries.push((record, linked.contact));
-        records.orders = linked.orders;
-        records.orders.sort_by_key(|order| std::cmp::Reverse(order.id));
-        for renewal in linked.renewals {
-            if !matches!(renewal.status, RenewalStatus::Renewed(_))
-                && let Some(package) = ledger.package(renewal.package)?
-            {
-                records.renewals.push((package.definition.name, renewal));
+/// Like [`read_local_contact`], for the customers that records belong to, whoever has paid.
+///
+/// # Errors
+/// If storage fails.
+pub fn read_local_contacts(
+    replica: &Replica,
+    selection: &Selection,
+    records: &[CustomerRecord],
+) -> Result<(Vec<ContactDetails>, Gaps), Failure> {
+    let state = replica.snapshot()?;
+    let ledger = state.ledger()?;
+    let index = state.sales_index()?;
+    let mut contacts = Vec::new();
+    for record in records {
+        contacts.push(match ledger.record_person(*record)? {
+            Some(person) => {
+                PersonQuery::of_record(&ledger, &person)?.read_details(selection, &index, &state)?.contact()
             }
+            None => ContactDetails::default(),
+        });
+    }
+    let mut gaps = Gaps::default();
+    gaps.is_indexing = !index.covers(&selection.venues)?;
+    Ok((contacts, gaps))
+}
+
+impl CustomerProfile {
+    /// Returns the customer record at the venue of [`record`](Self::record), if one has been created.
+    #[must_use]
+    pub fn customer(&self) -> Option<&Customer> {
+        self.records.customer_at(self.record.partition())
+    }
+
+    /// Applies an action at a venue, after linking the person's records there and creating the customer if necessary.
+    /// Returns `None` if the venue has no [commands](CustomerRecords::commands). The caller checks the permission.
+    ///
+    /// # Errors
+    /// If the venue does not respond, is below feature level 22, or refuses the action.
+    pub async fn change_at(
+        &self,
+        replica: &Replica,
+        venue: u32,
+        action: &CustomerAction,
+    ) -> Result<Option<CustomerOutcome>, Problem> {
+        submit_commands(replica, self.records.commands(self.grant.organization, venue, action)).await
+    }
+
+    async fn correct_at(&self, replica: &Replica, venue: u32, input: &ContactInput) -> Result<(), Problem> {
+        let result = self.change_at(replica, venue, &CustomerAction::Correct(input.clone())).await;
+        // Records have copies below feature level 22, and while their event's seller is not recorded.
+        let has_copies = self.records.customer_at(venue).is_none()
+            && result.as_ref().is_err_and(|problem| {
+                problem.code() == kinds::UPDATE_UNFINISHED.code || problem.status().as_u16() == 404
+            });
+        if !has_copies {
+            return result?.map(drop).ok_or_else(|| InvalidContact::NoCustomer.into());
         }
-        Ok(records)
-    })
+        let mut records = self.records.unlinked.clone();
+        records.retain(|record| record.partition() == venue);
+        for batch in records.chunks(MAX_CORRECTED_RECORDS) {
+            let correction = ContactCorrection::new(venue, batch.to_vec(), self.email.clone(), input.clone());
+            replica
+                .submit_extended(None, ExtendedCommand::CorrectContact(Box::new(correction)))
+                .await?
+                .result?;
+        }
+        Ok(())
+    }
+}
+
+/// Submits commands one after the other, and returns the last outcome.
+#[compile_once]
+pub(crate) async fn submit_commands(
+    replica: &Replica,
+    commands: Vec<CustomerCommand>,
+) -> Result<Option<CustomerOutcome>, Problem> {
+    let mut last = None;
+    for command in commands {
+        let outcome =
+            replica.submit_extended(None, ExtendedCommand::Customer(Box::new(command))).await?.result?;
+        let ExtendedOutcome::Customer(outcome) = outcome else { return Err(Problem::unexpected(&outcome)) };
+        last = Some(outcome);
+    }
+    Ok(last)
 }
 
 impl From<InvalidContact> for Problem {

@@ -102,7 +102,7 @@ pub(crate) async fn show_renewals(
     list.filter(&query);
     let next = Some(skipped.saturating_add(PAGE_SIZE)).filter(|end| *end < list.subscribers.len());
     list.subscribers = list.subscribers.into_iter().skip(skipped).take(PAGE_SIZE).collect();
-    let gaps = list.update_contacts(&organizer).await;
+    let gaps = list.update_contacts(&organizer).await?;
     let localizer = &organizer.localizer;
     let package = &list.offer.package;
     let is_open = package.accepts_renewals(context.now_ms());

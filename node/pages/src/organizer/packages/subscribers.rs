@@ -5,24 +5,25 @@ use std::sync::Arc;
 
 use axum::http::Uri;
 use axum::response::Response;
-use marquee_cluster::queries::contacts::ContactsQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_http::api::display_text::{format_seat, format_seat_with_kind};
 use marquee_http::extract::Id;
 use marquee_http::{Problem, kinds};
 use marquee_ledger::command::SeatOrArea;
 use marquee_ledger::contact::ContactDetails;
+use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{AddedDateStatus, PackageOffer, Renewal, RenewalStatus};
 use marquee_ledger::{BookingNumber, OrderId, PackageId, PerformanceId};
 use marquee_search::fold::fold;
+use marquee_services::selling::contacts::read_local_contacts;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::packages;
 use marquee_texts::Texts;
 
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::FormValues;
-use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Spreadsheet};
+use crate::organizer::reports::spreadsheet::{Cell, Format, Spreadsheet};
 use crate::selling::packages::renewal::name_of_status;
 use crate::selling::performance_text::describe_performance;
 
@@ -81,7 +82,7 @@ pub(crate) async fn export(
 ) -> Result<Response, Problem> {
     let mut list = SubscriberList::load(&organizer, id).await?;
     list.filter(&FormValues::from_query(&uri));
-    if !list.update_contacts(&organizer).await.is_empty() {
+    if !list.update_contacts(&organizer).await?.is_empty() {
         return Err(Problem::new(kinds::RESULT_INCOMPLETE));
     }
     let rows = list.subscribers.iter().map(|row| {
@@ -186,23 +187,18 @@ impl SubscriberList {
         });
     }
 
-    /// Adds the newer details that other orders and renewals of the same e-mail addresses have at this venue.
-    pub(super) async fn update_contacts(&mut self, organizer: &OrganizerContext) -> Gaps {
-        let replica = &organizer.app.replica;
-        let selection = Selection::new(Some(self.offer.package.seller), [self.offer.package.id.partition()]);
-        let mut rows: Vec<_> =
-            self.subscribers.iter_mut().filter(|row| !row.buyer.email.is_empty()).collect();
-        let mut all_gaps = Gaps::default();
-        for batch in rows.chunks_mut(ROW_BATCH_SIZE) {
-            let emails = batch.iter().map(|row| row.buyer.email.clone()).collect();
-            let (customers, gaps) = replica.customer_records(&selection, ContactsQuery::new(emails)).await;
-            batch
-                .iter_mut()
-                .zip(customers)
-                .for_each(|(row, customer)| row.contact.merge(&customer.contact()));
-            all_gaps.merge(gaps);
+    /// Adds the details of the subscribers whose records store no customer's id, such as online buyers.
+    pub(super) async fn update_contacts(&mut self, organizer: &OrganizerContext) -> Result<Gaps, Problem> {
+        let replica = organizer.app.replica.clone();
+        let package = &self.offer.package;
+        let selection = Selection::new(Some(package.seller), [package.id.partition()]);
+        let records: Vec<CustomerRecord> = self.subscribers.iter().filter_map(Subscriber::record).collect();
+        let read = tokio::task::spawn_blocking(move || read_local_contacts(&replica, &selection, &records));
+        let (contacts, gaps) = read.await.map_err(|panicked| Problem::internal(&panicked))??;
+        for (row, contact) in self.subscribers.iter_mut().zip(contacts) {
+            row.contact.merge(&contact);
         }
-        all_gaps
+        Ok(gaps)
     }
 
     pub(super) fn date_name(&self, id: &PerformanceId) -> &str {
@@ -243,6 +239,12 @@ impl SubscriberList {
 }
 
 impl Subscriber {
+    fn record(&self) -> Option<CustomerRecord> {
+        let renewal =
+            self.renewal.as_ref().map(|renewal| CustomerRecord::Renewal(renewal.package, renewal.id));
+        self.order.map(CustomerRecord::Order).or(renewal)
+    }
+
     pub(super) fn matches(&self, filter: &str) -> bool {
         match filter {
             "" | "all" => true,

@@ -1,0 +1,104 @@
+//! Finds the contact details that an account may export.
+//!
+//! Anybody can buy under another person's e-mail address, and families share one. A seller's details are therefore
+//! exported only if they have the account's name, and the seller knows nobody else under its e-mail address.
+
+use std::collections::BTreeSet;
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::contact::ContactDetails;
+use marquee_ledger::contact_records::CustomerRecord;
+use marquee_ledger::customers::is_same_text;
+use marquee_ledger::{OrganizationId, levels};
+use marquee_state::sales_index::SalesIndex;
+use serde::{Deserialize, Serialize};
+
+use super::contacts::CustomerRecords;
+use super::customers::CustomerReader;
+use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::people::person_with_copy;
+use crate::replica::{Failure, Replica, Snapshot};
+
+/// Fetches the details that all sellers store under an account's confirmed e-mail address.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct AccountDetailsQuery {
+    email: String,
+    name: String,
+}
+
+/// An [`AccountDetailsQuery`] for one group.
+pub type IndexedAccountDetails = Indexed<AccountDetailsQuery>;
+
+/// One group's result. A seller is `None` for an event whose seller is not recorded yet.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct AccountDetails {
+    /// The details under the account's name.
+    own: Vec<(Option<OrganizationId>, CustomerRecord, ContactDetails)>,
+    /// The sellers who know another person under the e-mail address.
+    shared_at: BTreeSet<Option<OrganizationId>>,
+}
+
+impl IndexQuery for AccountDetailsQuery {
+    type Answer = AccountDetails;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<AccountDetails, Failure> {
+        let reader = CustomerReader::new(selection, index, state)?;
+        let ledger = &reader.ledger;
+        let mut found = AccountDetails::default();
+        for venue in &selection.venues {
+            let own = ledger.customers_of_account(*venue, &self.email, &self.name)?;
+            for customer in ledger.customers_with_email(*venue, &self.email)? {
+                if own.contains(&customer) {
+                    let record = ledger.any_customer_record(customer.id)?;
+                    found.own.extend(record.map(|record| (Some(customer.seller), record, customer.contact)));
+                } else if is_same_text(&customer.email, &self.email) {
+                    found.shared_at.insert(Some(customer.seller));
+                }
+            }
+        }
+        for record in reader.records_with_email(selection, &self.email)? {
+            let person = person_with_copy(ledger, record)?;
+            let Some(person) = person.filter(|person| is_same_text(&person.buyer.email, &self.email)) else {
+                continue;
+            };
+            if is_same_text(&person.buyer.name, &self.name) {
+                found.own.push((person.seller, record, person.copy));
+            } else if !person.copy.is_blank() {
+                found.shared_at.insert(person.seller);
+            }
+        }
+        Ok(found)
+    }
+
+    fn is_trusted(answer: &AccountDetails, venues: &[u32]) -> bool {
+        answer.own.iter().all(|(_seller, record, _contact)| venues.contains(&record.partition()))
+    }
+}
+
+impl Replica {
+    /// Returns the details that an account with this name and confirmed e-mail address may export, as `entries`.
+    #[compile_once]
+    pub async fn account_details(
+        &self,
+        selection: &Selection,
+        email: String,
+        name: String,
+    ) -> (CustomerRecords, Gaps) {
+        let mut records = CustomerRecords::default();
+        if self.feature_level() < levels::CONTACT_DETAILS {
+            return (records, Gaps::default());
+        }
+        let (groups, gaps) = self.query_index(selection, AccountDetailsQuery { email, name }).await;
+        for (seller, record, contact) in groups.iter().flat_map(|group| &group.own) {
+            if !groups.iter().any(|group| group.shared_at.contains(seller)) {
+                records.add_entry(*record, contact.clone());
+            }
+        }
+        (records, gaps)
+    }
+}
