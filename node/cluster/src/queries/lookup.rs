@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_compile_once::compile_once;
+use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::office::till::Reservation;
-use marquee_ledger::packages::{Package, Renewal};
+use marquee_ledger::packages::{Package, Renewal, RenewalStatus};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{FatalError, Hold, HoldId, Order, OrderId, PackageId, PerformanceId, RenewalId};
 use marquee_search::fold::fold;
@@ -185,7 +186,14 @@ impl LookupQuery {
             }))
         };
         let lists: Vec<NameList> = venues.iter().copied().map(NameList::Subscribers).collect();
-        let by_phone = index.subscribers_by_phone(venues, &self.filter.words)?;
+        let mut by_phone = index.subscribers_by_phone(venues, &self.filter.words)?;
+        for (_seller, customer) in index.customers_by_phone(venues, &self.filter.words)? {
+            for person in ledger.customer_records(customer)? {
+                if let CustomerRecord::Renewal(package, id) = person.record {
+                    by_phone.push((package, id));
+                }
+            }
+        }
         let by_name = rank_names(index, &lists, scorer, &read_subject)?.into_iter().map(|found| {
             let rank = Rank { cost: found.cost, repetition: 0, remoteness: found.remoteness };
             (rank, (PackageId(found.entry.parent), RenewalId(found.entry.id)))
@@ -198,6 +206,7 @@ impl LookupQuery {
                 && seen.insert((package, id))
                 && let Some(package) = read_package(package)?
                 && let Some(renewal) = ledger.renewal(package.id, id)?
+                && !matches!(renewal.status, RenewalStatus::Renewed(_))
             {
                 subscribers.push((rank, SubscriberMatch { package, renewal, is_similar: rank.cost > 0 }));
             }

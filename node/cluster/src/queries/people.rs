@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 
 use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
-use marquee_ledger::customers::{Customer, RecordPerson, is_same_text};
+use marquee_ledger::customers::{Customer, CustomerRef, RecordPerson, is_same_text};
+use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::RenewalStatus;
 use marquee_ledger::read::Reader;
-use marquee_ledger::{CustomerId, FatalError, Order, PackageId, RenewalId};
+use marquee_ledger::{CustomerId, FatalError, Order, OrganizationId, PackageId, RenewalId};
 use marquee_search::fold::fold;
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::names::NameList;
@@ -28,10 +29,15 @@ pub struct PersonQuery {
     record: CustomerRecord,
     /// The customer at the record's venue.
     customer: Option<CustomerId>,
-    name: String,
+    seller: Option<OrganizationId>,
+    /// The name, and the current e-mail address with its language.
+    buyer: Buyer,
     emails: Vec<String>,
     /// Whether another customer at the record's venue has one of the e-mail addresses.
     is_shared: bool,
+    /// Whether the person only paid for the record, which belongs to another customer.
+    #[serde(skip)]
+    is_others_record: bool,
 }
 
 /// A [`PersonQuery`] for one group.
@@ -49,14 +55,28 @@ impl PersonQuery {
         Self::of_record(ledger, &as_buyer(ledger, person)?)
     }
 
-    /// Like [`of_buyer`](Self::of_buyer), but a shared e-mail address does not suffice. A sale is stored with this person.
-    pub fn of_pick(ledger: &Reader<'_>, person: &RecordPerson) -> Result<Self, FatalError> {
-        let person = as_buyer(ledger, person)?;
+    /// Selects the person whom a clerk picks, or returns `None` if they are unknown or asked for erasure. It is like
+    /// [`of_buyer`](Self::of_buyer), but a shared e-mail address does not suffice, because a sale is stored with them.
+    pub fn of_pick(ledger: &Reader<'_>, reference: CustomerRef) -> Result<Option<Self>, FatalError> {
+        if let CustomerRef::Id(id) = reference {
+            let Some(customer) = ledger.customer(id)? else { return Ok(None) };
+            let record = ledger.any_customer_record(customer.id)?;
+            return record.map(|record| Self::of_customer(ledger, customer, record)).transpose();
+        }
+        let CustomerRef::Record(record) = reference else { return Ok(None) };
+        let order = record.order().map(|id| ledger.order(id)).transpose()?.flatten();
+        if order.map_or(Ok(false), |order| ledger.is_erasure_requested(&order))? {
+            return Ok(None);
+        }
+        let Some(stored) = ledger.record_person(record)? else { return Ok(None) };
+        let person = as_buyer(ledger, &stored)?;
         let name = &person.buyer.name;
         let customer = ledger.customer_of(&person)?.filter(|customer| {
             person.customer.is_some() || name.is_empty() || is_same_text(&customer.name, name)
         });
-        Self::new(ledger, &person, customer)
+        let mut query = Self::new(ledger, &person, customer)?;
+        query.is_others_record = stored.customer.is_some() && person.customer.is_none();
+        Ok(Some(query))
     }
 
     /// Selects a customer. `record` is any of their records.
@@ -71,13 +91,41 @@ impl PersonQuery {
             let users = ledger.customers_with_email(record.partition(), email)?;
             is_shared |= users.iter().any(|other| other.seller == customer.seller && other.id != customer.id);
         }
-        Ok(Self { record, customer: Some(customer.id), name: customer.name, emails, is_shared })
+        let Customer { id, seller, name, email, language, .. } = customer;
+        let buyer = Buyer { name, email, language, ..Buyer::default() };
+        Ok(Self {
+            record,
+            customer: Some(id),
+            seller: Some(seller),
+            buyer,
+            emails,
+            is_shared,
+            is_others_record: false,
+        })
     }
 
     /// Returns the customer at the record's venue, if one has been created.
     #[must_use]
     pub const fn customer(&self) -> Option<CustomerId> {
         self.customer
+    }
+
+    /// Returns whether a command can name the person. A record that they paid for somebody else would name that customer.
+    #[must_use]
+    pub const fn is_linkable(&self) -> bool {
+        self.seller.is_some() && (self.customer.is_some() || !self.is_others_record)
+    }
+
+    /// Returns the seller, unless the ledger has not recorded that of the record's event yet.
+    #[must_use]
+    pub const fn seller(&self) -> Option<OrganizationId> {
+        self.seller
+    }
+
+    /// Returns the person's name and current e-mail address.
+    #[must_use]
+    pub const fn buyer(&self) -> &Buyer {
+        &self.buyer
     }
 
     /// Returns whether other venues can know the person.
@@ -118,7 +166,9 @@ impl PersonQuery {
         Ok(Self {
             record: *record,
             customer: None,
-            name: buyer.name.clone(),
+            seller: *seller,
+            buyer: buyer.clone(),
+            is_others_record: false,
             emails: Vec::from_iter(Some(buyer.email.clone()).filter(|email| !email.is_empty())),
             is_shared: users.iter().any(|other| Some(other.seller) == *seller),
         })
@@ -137,7 +187,7 @@ impl PersonQuery {
             }
             for email in &self.emails {
                 for customer in ledger.customers_with_email(*venue, email)? {
-                    if is_same_text(&customer.name, &self.name) && !customers.contains(&customer) {
+                    if is_same_text(&customer.name, &self.buyer.name) && !customers.contains(&customer) {
                         customers.push(customer);
                     }
                 }
@@ -194,7 +244,7 @@ impl PersonQuery {
         } else {
             self.all_emails(found).contains(&buyer.email.to_lowercase())
         };
-        Ok(has_email && (is_same_text(&buyer.name, &self.name) || (!self.is_shared && copy.is_blank())))
+        Ok(has_email && (is_same_text(&buyer.name, &self.buyer.name) || (!self.is_shared && copy.is_blank())))
     }
 
     fn add_unlinked(
@@ -203,7 +253,7 @@ impl PersonQuery {
         found: &mut CustomerRecords,
         person: RecordPerson,
     ) -> Result<(), FatalError> {
-        if !is_same_text(&person.buyer.name, &self.name) {
+        if !is_same_text(&person.buyer.name, &self.buyer.name) {
             return Ok(());
         }
         let order = person.record.order().map(|id| ledger.order(id)).transpose()?.flatten();

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 /// Keywords up to this length usually denote a row or seat. As substrings, they would match almost any order
 /// number.
-const SHORT_KEYWORD_CHARS_MAX: usize = 2;
+pub(super) const SHORT_KEYWORD_CHARS_MAX: usize = 2;
 /// Minimum length at which another spelling matches part of a word. Otherwise `Joe` would find `John`.
 const PARTIAL_SPELLING_CHARS_MIN: usize = 4;
 /// The number of keywords that are tried as the start of a name. The others must match all the same.

@@ -6,6 +6,7 @@
 pub mod book_sums;
 pub mod customer_list;
 mod keywords;
+pub mod known_customers;
 pub(crate) mod name_cost;
 mod name_search;
 pub(crate) mod order_listing;

@@ -10,7 +10,7 @@ use marquee_state::sales_index::views::orders::Recency;
 use marquee_state::sales_index::views::terms::{Person, Posting, term};
 use marquee_state::sales_index::{KeyRange, SalesIndex, Scope};
 
-use super::keywords::{Keywords, NAME_KEYWORDS_MAX};
+use super::keywords::{Keywords, NAME_KEYWORDS_MAX, SHORT_KEYWORD_CHARS_MAX};
 
 /// The approximate cost of a lookup, in adjacent postings.
 const POSTINGS_PER_LOOKUP: usize = 4;
@@ -28,7 +28,7 @@ pub(super) struct NameSearch {
     /// The term prefixes of phrase matches, in ascending order.
     pub(super) phrases: Vec<Vec<u8>>,
     /// The term prefixes that a scattered match has. Empty for a single keyword and for an e-mail address.
-    words: Vec<Vec<u8>>,
+    pub(super) words: Vec<Vec<u8>>,
 }
 
 impl NameSearch {
@@ -60,6 +60,13 @@ impl NameSearch {
             None => return None,
         };
         self.keywords.matches_people(String::new(), std::slice::from_ref(person)).then_some(found)
+    }
+
+    /// Like [`check`](Self::check), for a person who was found under a prefix. A single short keyword may start a name
+    /// here, because it cannot mean a row or seat.
+    pub(super) fn suggests(&self, person: &Person) -> bool {
+        matches!(self.keywords.words(), [word] if word.chars().count() <= SHORT_KEYWORD_CHARS_MAX)
+            || self.check(person).is_some()
     }
 
     /// Returns the prefix with the fewest postings among those that all scattered matches have.

@@ -42,8 +42,8 @@ pub fn referenced_orders(
     ledger.orders(&orders)
 }
 
-/// Returns the orders at these venues that have a phone number of `text`, and the newest orders that the same e-mail
-/// addresses have with the same sellers. An online order stores no phone number, although staff may know it.
+/// Returns the orders at these venues whose answers or customers have a phone number of `text`, and the newest orders
+/// that the same e-mail addresses have with the same sellers. An online order is not linked to its customer.
 ///
 /// # Errors
 /// If reading the state fails.
@@ -59,6 +59,15 @@ pub fn orders_of_caller(
         buyers.extend(
             index.scope_of(order.performance)?.map(|scope| (scope.seller, order.buyer.email.to_lowercase())),
         );
+    }
+    for (seller, id) in index.customers_by_phone(venues, text)? {
+        let Some(customer) = ledger.customer(id)? else { continue };
+        buyers.extend(customer.emails().map(|email| (seller, email.to_lowercase())));
+        let mut linked: Vec<OrderId> =
+            ledger.customer_records(id)?.iter().rev().filter_map(|person| person.record.order()).collect();
+        linked.retain(|id| orders.iter().all(|order| order.id != *id));
+        linked.truncate(CALLER_ORDERS_MAX);
+        orders.extend(ledger.orders(&linked)?);
     }
     for (seller, email) in buyers {
         let scopes: Vec<Scope> = venues.iter().map(|venue| Scope::new(*venue, seller)).collect();

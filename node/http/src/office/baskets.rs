@@ -44,7 +44,8 @@ pub(super) struct TillCardExchangeForm {
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct TillBasketSaleForm {
-    /// Tickets at their usual prices. Their `name`, `email` and `contact` are ignored. A promo code must apply to at least one.
+    /// Tickets at their usual prices. Their `name`, `email`, `customer` and `contact` are ignored. A promo code must apply
+    /// to at least one.
     #[serde(default)]
     tickets: Vec<SaleForm>,
     /// Complete sets of packages.
@@ -60,7 +61,9 @@ pub(super) struct TillBasketSaleForm {
     name: Option<String>,
     /// E-mail address that receives the tickets.
     email: Option<String>,
-    /// The customer's details. They need a name, an e-mail address, a reservation or a renewal.
+    /// A known customer, as a search returned them. They provide an omitted `name` and `email`, except for a payment link.
+    pub(super) customer: Option<String>,
+    /// The details to store. They need a `customer`, a name, an e-mail address, a reservation or a renewal.
     #[serde(default)]
     contact: ContactDetailsForm,
 }
@@ -168,6 +171,19 @@ impl TillBasketSaleForm {
         basket.seller = app.selling.seller_name();
         Ok(basket)
     }
+}
+
+/// Applies a form's `customer` to its sale.
+pub(super) async fn pick_customer(
+    at: &TillContext,
+    pick: Option<&str>,
+    sale: &mut BasketSale,
+) -> Result<(), Problem> {
+    let performances: Vec<PerformanceId> = sale.items.iter().flat_map(BasketItem::performances).collect();
+    let customer = at.pick(pick, &performances, &mut sale.buyer, std::mem::take(&mut sale.contact)).await?;
+    sale.customer = customer.id;
+    sale.contact = customer.contact;
+    Ok(())
 }
 
 /// Hashes the codes without a PIN. A wrong one is only counted: the ledger rejects it, unless the request is a retry.

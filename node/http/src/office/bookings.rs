@@ -5,19 +5,23 @@ use std::collections::BTreeSet;
 use axum::extract::State;
 use axum::http::StatusCode;
 use marquee_cluster::queries::lookup::Lookup;
+use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::command::{PricedSeat, SeatOrArea};
+use marquee_ledger::contact::{ContactDetails, ContactInput};
 use marquee_ledger::contact_records::CustomerRecord;
+use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::member::OfficeRole;
 use marquee_ledger::office::till::{DoorNote, Reservation};
-use marquee_ledger::order::TicketStatus;
+use marquee_ledger::order::{Buyer, TicketStatus};
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, DisputeState, Party};
-use marquee_ledger::{Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId};
+use marquee_ledger::{Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId, levels};
+use marquee_services::office::customer_picks::{SaleCustomer, format_pick, resolve_pick, venue_owner};
 use marquee_services::office::reservations::{self, CallReason, OpenReservation};
 use marquee_services::office::search::{self, Matches};
 use marquee_services::office::tills::Clerk;
-use marquee_services::office::{door, read_ledger};
+use marquee_services::office::{door, office_level, read_ledger};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::organizations::Resource;
@@ -25,7 +29,7 @@ use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::customers::contact_for_clerk;
+use super::customers::{DetailsGuard, phone_only};
 use super::door_sync::parse_performances;
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, minutes_to_ms, validate_required_line};
 use super::order_lines::{DoorAddOn, DoorAnswer};
@@ -116,9 +120,13 @@ pub(super) struct OfficeBooking {
     /// The buyer's e-mail address; may be empty. Returned with `purchase`.
     #[serde(skip_serializing_if = "Option::is_none")]
     email: Option<String>,
-    /// The buyer's newest contact details at the venue. Returned with `purchase`.
+    /// The buyer's newest contact details at the venue. Returned with `purchase`. For a clerk, `address` and `note` are
+    /// empty unless the request has `q` or `seat_id`.
     #[serde(skip_serializing_if = "Option::is_none")]
     contact: Option<ContactBody>,
+    /// Names the buyer in another sale. Returned with `purchase`, unless the buyer is anonymous or asked for erasure.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    customer: Option<String>,
 }
 
 /// A ticket as shown to box office staff.
@@ -176,7 +184,8 @@ pub(super) struct ReservationBody {
     name: String,
     /// Phone number; may be empty.
     phone: String,
-    /// The details that were entered with the reservation. Omitted for door staff.
+    /// The customer's details. Omitted for door staff. For a clerk, `address` and `note` are empty in a list without `q`
+    /// or `seat_id`.
     #[serde(skip_serializing_if = "Option::is_none")]
     contact: Option<ContactBody>,
     /// The recipient of the payment link, or null if the reservation has none.
@@ -279,6 +288,8 @@ struct ReservationForm {
     /// Name of the customer who will collect the tickets.
     name: String,
     phone: Option<String>,
+    /// A known customer, as a search returned them. `phone` and `contact` then change their details.
+    customer: Option<String>,
     /// Further details of the customer. The booking that buys the seats inherits them, like `phone`.
     #[serde(default)]
     contact: ContactDetailsForm,
@@ -424,6 +435,7 @@ impl OfficeBooking {
             owed_at_till: None,
             email: None,
             contact: None,
+            customer: None,
         })
     }
 }
@@ -449,23 +461,26 @@ async fn search_bookings(
         return Err(OfficeRefusal::OtherOffice.into());
     }
     let is_counter = !matches!(staff.duty, Some(OfficeRole::Scanner { .. }));
-    let found =
-        tokio::task::spawn_blocking(move || run_booking_search(&app, id, &sought, &page, texts, is_counter))
-            .await;
+    let has_words = !Keywords::new(sought.q.as_deref().unwrap_or_default()).is_empty();
+    let is_search = sought.seat_id.is_some() || (has_words && sought.accessible != Some(true));
+    let guard = is_counter.then(|| DetailsGuard::new(&staff, id, is_search));
+    let search = move || run_booking_search(&app, id, &sought, &page, texts, guard.as_ref());
+    let found = tokio::task::spawn_blocking(search).await;
     found.map_err(|panicked| Problem::internal(&panicked))?.map(axum::Json)
 }
 
+/// `guard` is `None` for door staff.
 fn run_booking_search(
     app: &App,
     office: OfficeId,
     sought: &BookingSearchQuery,
     page: &Pagination,
     texts: Texts,
-    is_counter: bool,
+    guard: Option<&DetailsGuard>,
 ) -> Result<BookingSearchResults, Problem> {
     let (mut found, next) = find_matches(app, office, sought, page)?;
     let mut lookup = Lookup::default();
-    if let Some(text) = sought.q.as_deref().filter(|_text| is_counter && sought.seat_id.is_none())
+    if let Some(text) = sought.q.as_deref().filter(|_text| guard.is_some() && sought.seat_id.is_none())
         && sought.accessible != Some(true)
         && sought.all_performances == Some(true)
         && page.decode_cursor::<search::VenueCursor>()?.is_none()
@@ -494,7 +509,7 @@ fn run_booking_search(
     });
     let to_booking = |order: &Order| -> Result<OfficeBooking, Problem> {
         let mut booking = OfficeBooking::new(app, order.performance.office(), order, texts, &[])?;
-        if is_counter {
+        if let Some(guard) = guard {
             let purchase = app.selling.purchase_view(order)?;
             let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
             booking.purchase = Some(details.money(app, texts)?);
@@ -509,20 +524,28 @@ fn run_booking_search(
             booking.email = Some(order.buyer.email.clone());
             let record = CustomerRecord::Order(order.id);
             booking.contact =
-                seller.map(|seller| contact_for_clerk(app, seller, record, &order.buyer)).transpose()?;
+                seller.map(|seller| guard.show_buyer(app, seller, record, &order.buyer)).transpose()?;
+            let is_known = !(order.buyer.name.is_empty() && order.buyer.email.is_empty())
+                && !read_ledger(&app.replica, |ledger| ledger.is_erasure_requested(order))?;
+            booking.customer = is_known.then(|| format_pick(CustomerRef::Record(record)));
         }
         Ok(booking)
     };
-    let to_reservation = |open: OpenReservation| -> Result<ReservationBody, Problem> {
-        let mut reservation = ReservationBody::new(app, open, texts)?;
-        reservation.contact.take_if(|_contact| !is_counter);
-        Ok(reservation)
+    let to_reservation = |open: OpenReservation| {
+        ReservationBody::new(app, open, texts, &|contact| {
+            guard.map(|guard| guard.show(app, contact)).transpose()
+        })
     };
-    // A series whose dates are gone cannot be renewed, and must not fail the search.
-    let subscribers = lookup
-        .subscribers
-        .into_iter()
-        .filter_map(|(_rank, found)| OfficeSubscriber::new(app, texts, found).ok());
+    let mut subscribers = Vec::new();
+    for (_rank, found) in lookup.subscribers {
+        let Some(guard) = guard else { break };
+        match OfficeSubscriber::new(app, texts, guard, found) {
+            Ok(subscriber) => subscribers.push(subscriber),
+            Err(problem) if problem.status() == StatusCode::TOO_MANY_REQUESTS => return Err(problem),
+            // A series whose dates are gone cannot be renewed, and must not fail the search.
+            Err(_unrenewable) => {}
+        }
+    }
     Ok(BookingSearchResults {
         items: found.orders.iter().map(to_booking).collect::<Result<_, _>>()?,
         reservations: found.reservations.into_iter().map(to_reservation).collect::<Result<_, _>>()?,
@@ -532,7 +555,7 @@ fn run_booking_search(
             .into_iter()
             .map(to_reservation)
             .collect::<Result<_, _>>()?,
-        subscribers: subscribers.collect(),
+        subscribers,
         has_more_subscribers: lookup.has_more_subscribers,
         performances: performances.collect(),
         next,
@@ -622,19 +645,43 @@ fn find_accessible(
 }
 
 impl ReservationBody {
-    pub(super) fn new(app: &App, open: OpenReservation, texts: Texts) -> Result<Self, Problem> {
+    /// Describes a reservation that a clerk has just made. The rate limit must not turn that into an error.
+    pub(super) fn created(
+        app: &App,
+        open: OpenReservation,
+        texts: Texts,
+        guard: &DetailsGuard,
+    ) -> Result<Self, Problem> {
+        Self::new(app, open, texts, &|contact| {
+            Ok(Some(guard.show(app, contact.clone()).unwrap_or_else(|_limited| phone_only(contact))))
+        })
+    }
+
+    fn new(
+        app: &App,
+        open: OpenReservation,
+        texts: Texts,
+        show: &dyn Fn(ContactDetails) -> Result<Option<ContactBody>, Problem>,
+    ) -> Result<Self, Problem> {
         let (id, Reservation { name, phone, .. }, hold) = open;
         let shop = SeatResolver::for_published(app, hold.performance)?;
         let showing = app.selling.performance_details(hold.performance);
-        let contact = read_ledger(&app.replica, |ledger| ledger.reservation_contact(hold.performance, id))?;
+        let mut contact =
+            read_ledger(&app.replica, |ledger| ledger.reservation_contact(hold.performance, id))?;
         let link = read_ledger(&app.replica, |ledger| ledger.payment_link(hold.performance, id))?;
+        let seller =
+            Resource::Performance(hold.performance).organization(&app.replica.catalog_cache().read());
+        // A link's e-mail address can join the reservation to a guest organization's customer, whose note is not for clerks.
+        if link.is_some() && seller != venue_owner(&app.replica, hold.performance.office()) {
+            contact.note.text.clear();
+        }
         let expires_at_ms = hold.expires_at_ms.max(link.as_ref().map_or(0, |link| link.expires_at_ms));
         Ok(Self {
             id,
             performance_id: hold.performance,
             name,
             phone: if phone.is_empty() { contact.phone.text.clone() } else { phone },
-            contact: Some(contact.into()),
+            contact: show(contact)?,
             package_name: hold
                 .pricing
                 .as_ref()
@@ -694,29 +741,53 @@ async fn create_reservation(
     key: IdempotencyKey,
     Json(form): Json<ReservationForm>,
 ) -> Result<(StatusCode, axum::Json<ReservationBody>), Problem> {
-    who.authorize(&app, performance.office(), StaffPermission::Counter)?;
+    let office = performance.office();
+    let guard = DetailsGuard::new(&who.authorize(&app, office, StaffPermission::Counter)?, office, true);
     let shop = SeatResolver::for_published(&app, performance)?;
-    let contact = form.contact.to_input()?;
+    let mut contact = form.contact.to_input()?;
     let phone = form.phone.or_else(|| contact.phone.clone()).unwrap_or_default();
-    let reservation = Reservation {
+    let mut reservation = Reservation {
         name: validate_required_line(&form.name, "/name", NAME_CHARS_MAX)?,
         phone: validate_line(&phone, "/phone", NAME_CHARS_MAX)?,
         until_ms_before: minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?,
     };
     let (selection, secret) = (shop.resolve_selection(&form.selection)?, guest_tokens::new_secret(&key));
-    let made = reservations::reserve_for_customer(
+    // The phone number belongs in the customer's record, unless it is longer than that allows.
+    let typed = ContactInput::filled(&reservation.phone, "", "");
+    if office_level(&app.replica, office) >= levels::CUSTOMERS && typed.check().is_ok() {
+        contact.phone = contact.phone.or(typed.phone);
+    }
+    let customer = if let Some(pick) = &form.customer {
+        let mut buyer = Buyer { name: reservation.name.clone(), ..Buyer::default() };
+        let typed_note = contact.note.clone();
+        let mut customer =
+            resolve_pick(&app.replica, key.key(), office, pick, &[performance], &mut buyer, contact).await?;
+        let seller = Resource::Performance(performance).organization(&app.replica.catalog_cache().read());
+        // A reservation shows its customer's note, and a guest organization's notes are not for clerks.
+        if seller != venue_owner(&app.replica, office) {
+            customer.id = None;
+            customer.contact.note = customer.contact.note.and(typed_note);
+        }
+        if customer.id.is_none() {
+            reservation.phone = customer.contact.phone.clone().unwrap_or_default();
+        }
+        customer
+    } else {
+        SaleCustomer::from(contact)
+    };
+    let made = reservations::reserve_for_pick(
         &app.replica,
         key.key(),
         performance,
         selection,
         reservation,
         secret,
-        contact,
+        customer,
     )
     .await
     .map_err(|not_done| shop.error_to_problem(not_done))?
     .ok_or_else(Problem::hold_expired)?;
-    Ok((StatusCode::CREATED, axum::Json(ReservationBody::new(&app, made, texts)?)))
+    Ok((StatusCode::CREATED, axum::Json(ReservationBody::created(&app, made, texts, &guard)?)))
 }
 
 /// Release a reservation

@@ -13,8 +13,9 @@ use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::baskets::TillBasketSaleForm;
+use super::baskets::{TillBasketSaleForm, pick_customer};
 use super::bookings::{OfficeSeat, ReservationBody};
+use super::customers::DetailsGuard;
 use super::fields::{RequestLanguage, minutes_to_ms};
 use super::products::own_venue;
 use super::staff::{StaffCredentials, StaffPermission};
@@ -187,7 +188,9 @@ async fn send_basket_link(
 ) -> Result<(StatusCode, axum::Json<TillPhoneOrder>), Problem> {
     let minutes = validate_minutes(form.expires_in_minutes)?;
     let until_ms_before = minutes_to_ms(form.until_minutes_before.unwrap_or(30), "/until_minutes_before")?;
-    let sale = form.sale.to_sale(&at)?;
+    let mut sale = form.sale.to_sale(&at)?;
+    pick_customer(&at, form.sale.customer.as_deref(), &mut sale).await?;
+    let guard = DetailsGuard::new(&at.clerk, at.till.office(), true);
     let email = sale.buyer.email.clone();
     let trade = BasketTrade::PaymentLink { sale, minutes, until_ms_before };
     let TillContext { app, till, clerk, key, texts } = at;
@@ -196,7 +199,7 @@ async fn send_basket_link(
     let (id, order, is_queued) =
         phone_orders::send_basket_link(&app, key.key(), basket, &email, texts.language().tag()).await?;
     let link = PaymentLinkBody::new(&app, id, &order, is_queued);
-    let reservation = ReservationBody::new(&app, (id, order.reservation, order.hold), texts)?;
+    let reservation = ReservationBody::created(&app, (id, order.reservation, order.hold), texts, &guard)?;
     Ok((StatusCode::CREATED, axum::Json(TillPhoneOrder { reservation, link })))
 }
 

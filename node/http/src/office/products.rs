@@ -1,6 +1,7 @@
 //! A till's lookups of packages, renewals and cards. They read only this node's data, so they work offline.
 
 use marquee_cluster::queries::lookup::SubscriberMatch;
+use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::card_products::CardProductKind;
 use marquee_ledger::cards::{CardRefusal, CardState, CardStatus};
 use marquee_ledger::command::SeatOrArea;
@@ -15,7 +16,7 @@ use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::customers::contact_for_clerk;
+use super::customers::DetailsGuard;
 use super::fields::NAME_CHARS_MAX;
 use super::offices::OfficePrice;
 use super::staff::office_venue;
@@ -98,7 +99,7 @@ struct TillRenewal {
     name: String,
     /// The subscriber's e-mail address; may be empty.
     email: String,
-    /// The subscriber's newest contact details at the venue.
+    /// The subscriber's newest contact details at the venue. For a clerk, `address` and `note` are empty without `q`.
     contact: ContactBody,
     /// Last season's seats.
     seats: Vec<TillRenewalSeat>,
@@ -239,6 +240,7 @@ async fn find_till_renewals(
     let package = package
         .filter(|package| package.id.partition() == venue)
         .ok_or_else(|| Problem::not_found("package"))?;
+    let guard = DetailsGuard::new(&at.clerk, at.till.office(), !Keywords::new(&words).is_empty());
     let replica = at.app.replica.clone();
     let after = page.decode_cursor::<RenewalId>()?;
     let limit = page.limit;
@@ -246,12 +248,19 @@ async fn find_till_renewals(
         run_blocking(move || Ok(search::find_open_renewals(&replica, package_id, &words, after, limit)?))
             .await?;
     let next = found.last().map(|last| last.id).filter(|_id| found.len() == limit);
-    let items = found.into_iter().map(|renewal| TillRenewal::new(&at.app, at.texts, &package, renewal));
+    let items =
+        found.into_iter().map(|renewal| TillRenewal::new(&at.app, at.texts, &guard, &package, renewal));
     Ok(axum::Json(PagedList::new(items.collect::<Result<_, _>>()?, next)))
 }
 
 impl TillRenewal {
-    fn new(app: &App, texts: Texts, package: &Package, renewal: Renewal) -> Result<Self, Problem> {
+    fn new(
+        app: &App,
+        texts: Texts,
+        guard: &DetailsGuard,
+        package: &Package,
+        renewal: Renewal,
+    ) -> Result<Self, Problem> {
         let performance =
             package.definition.performances.last().ok_or_else(|| Problem::not_found("package"))?;
         let map = SeatResolver::for_published_or_draft(app, *performance)?.map;
@@ -270,7 +279,12 @@ impl TillRenewal {
         let Renewal { id, buyer, seats, .. } = renewal;
         Ok(Self {
             id,
-            contact: contact_for_clerk(app, package.seller, CustomerRecord::Renewal(package.id, id), &buyer)?,
+            contact: guard.show_buyer(
+                app,
+                package.seller,
+                CustomerRecord::Renewal(package.id, id),
+                &buyer,
+            )?,
             name: if buyer.name.is_empty() { buyer.email.clone() } else { buyer.name },
             email: buyer.email,
             seats: seats.into_iter().map(seat).collect(),
@@ -279,10 +293,15 @@ impl TillRenewal {
 }
 
 impl OfficeSubscriber {
-    pub(super) fn new(app: &App, texts: Texts, found: SubscriberMatch) -> Result<Self, Problem> {
+    pub(super) fn new(
+        app: &App,
+        texts: Texts,
+        guard: &DetailsGuard,
+        found: SubscriberMatch,
+    ) -> Result<Self, Problem> {
         Ok(Self {
             accepts_payment_link: app.selling.accepts_payment_link(&found.package.definition.performances),
-            renewal: TillRenewal::new(app, texts, &found.package, found.renewal)?,
+            renewal: TillRenewal::new(app, texts, guard, &found.package, found.renewal)?,
             package_id: found.package.id,
             package_name: found.package.definition.name,
             is_similar: found.is_similar,

@@ -7,10 +7,11 @@ use marquee_ledger::commerce::TillSettlement;
 use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::payments::MAX_CASH_INCREMENT;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Return, Sale, Tender, TillTransaction};
-use marquee_ledger::office::till_basket::TillBasket;
+use marquee_ledger::office::till_basket::{BasketTrade, TillBasket};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{Currency, HoldId, OrderId, PerformanceId, TicketId, TillId};
+use marquee_services::office::customer_picks::{SaleCustomer, resolve_pick};
 use marquee_services::office::tills::{self, Clerk};
 use marquee_services::office::{read_ledger, till_baskets};
 use marquee_services::organizations::shares::{lacks_refund_consent, withheld_permissions};
@@ -19,7 +20,7 @@ use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::baskets::TillBasketForm;
+use super::baskets::{TillBasketForm, pick_customer};
 use super::devices::{DeviceFault, configured_devices, unprinted_receipts};
 use super::fields::{NAME_CHARS_MAX, RequestLanguage, TEXT_CHARS_MAX, validate_required_line};
 use super::quotes::{TillAddOnForm, exchanged_order, sale_options};
@@ -181,7 +182,8 @@ struct TransactionForm {
     /// Takes the place of `sale` and `return`. The response is its last receipt.
     basket: Option<TillBasketForm>,
     /// Whether the sale replaces the returned tickets, one for one and for the same buyer. Only the difference is then
-    /// charged or refunded, even for a booking that was paid online. The sale's `name`, `email` and `contact` are ignored.
+    /// charged or refunded, even for a booking that was paid online. The sale's `name`, `email`, `customer` and `contact`
+    /// are ignored.
     #[serde(default)]
     is_exchange: bool,
     tender: TenderType,
@@ -209,7 +211,10 @@ pub(super) struct SaleForm {
     name: Option<String>,
     /// E-mail address that receives the tickets and any rescheduling notice.
     email: Option<String>,
-    /// The customer's details, at a venue's own box office. They need a name, an e-mail address or a reservation.
+    /// A known customer, as a search at the venue's own box office returned them. They provide an omitted `name` and
+    /// `email`. A guest organization's sale gets nothing else of them.
+    customer: Option<String>,
+    /// The details to store, at a venue's own box office. They need a `customer`, a name, an e-mail address or a reservation.
     #[serde(default)]
     contact: ContactDetailsForm,
     /// A promo code in any letter case. A branch accepts only unlimited codes.
@@ -345,21 +350,34 @@ impl TillContext {
         Ok(basket)
     }
 
+    /// Prepares a sale for its picked customer, if it has one.
+    pub(super) async fn pick(
+        &self,
+        pick: Option<&str>,
+        performances: &[PerformanceId],
+        buyer: &mut Buyer,
+        contact: ContactInput,
+    ) -> Result<SaleCustomer, Problem> {
+        let Some(pick) = pick else { return Ok(contact.into()) };
+        let office = self.till.office();
+        resolve_pick(&self.app.replica, self.key.key(), office, pick, performances, buyer, contact).await
+    }
+
     async fn submit_operation(self, operation: Operation, shop: Option<SeatResolver>) -> ReceiptResponse {
-        self.submit_for_customer(operation, shop, ContactInput::default()).await
+        self.submit_for_customer(operation, shop, SaleCustomer::default()).await
     }
 
     async fn submit_for_customer(
         self,
         operation: Operation,
         shop: Option<SeatResolver>,
-        contact: ContactInput,
+        customer: SaleCustomer,
     ) -> ReceiptResponse {
         let Self { app, till, clerk, key, texts } = self;
         let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
         let job = tills::device_job(configured_devices(&app, till), texts.language().tag());
         let result =
-            tills::submit_for_customer(&app.replica, key.key(), till, clerk, operation.clone(), job, contact)
+            tills::submit_for_pick(&app.replica, key.key(), till, clerk, operation.clone(), job, customer)
                 .await;
         let result = result.map_err(|error| match &shop {
             Some(shop) => shop.error_to_problem(error),
@@ -474,6 +492,10 @@ async fn move_cash(at: TillContext, Json(form): Json<CashMovementForm>) -> Recei
 )]
 async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) -> ReceiptResponse {
     let contact = form.sale.as_ref().map(|sale| sale.contact.to_input()).transpose()?.unwrap_or_default();
+    let pick = match &form.basket {
+        Some(TillBasketForm::Sale(sale)) => sale.customer.clone(),
+        Some(_) | None => form.sale.as_ref().and_then(|sale| sale.customer.clone()),
+    };
     let (mut sale, shop) =
         form.sale.map(|sale| sale.to_sale(&at.app, &at.key, at.texts)).transpose()?.unzip();
     let note = validate_line(&form.note.unwrap_or_default(), "/note", TEXT_CHARS_MAX)?;
@@ -484,6 +506,9 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
     if let Some(basket) = form.basket {
         let mut basket = at.basket(basket, tender, sale.is_some() || form.back.is_some())?;
         basket.expected = form.expected;
+        if let BasketTrade::Sale(sale) = &mut basket.trade {
+            pick_customer(&at, pick.as_deref(), sale).await?;
+        }
         let number =
             till_baskets::submit_basket(&at.app.selling, &at.app.replica, at.key.key(), basket).await?;
         at.app.devices.wake_workers();
@@ -502,10 +527,14 @@ async fn record_transaction(at: TillContext, Json(form): Json<TransactionForm>) 
         let name = &mut sale.buyer.name;
         *name = if to.contains(name.as_str()) { to.clone() } else { format!("{to} ({name})") };
     }
+    let customer = match sale.as_mut().filter(|_sale| !form.is_exchange) {
+        Some(sale) => at.pick(pick.as_deref(), &[sale.performance], &mut sale.buyer, contact).await?,
+        None => SaleCustomer::default(),
+    };
     let back = form.back.map(ReturnForm::into_return);
     let trade = Box::new(TillTransaction { sale, back: back.transpose()?, tender, expected: form.expected });
     if !form.is_exchange {
-        return at.submit_for_customer(Operation::Trade(trade), shop, contact).await;
+        return at.submit_for_customer(Operation::Trade(trade), shop, customer).await;
     }
     let (order, performance) =
         (trade.back.as_ref().map(|back| back.order), trade.sale.as_ref().map(|sale| sale.performance));

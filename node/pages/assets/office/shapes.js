@@ -89,7 +89,7 @@
 /** @typedef {{id: string, name: string, email?: string, seats: {id: string, place: string, concession: string}[]}} Renewal */
 /** @typedef {Renewal & Partial<Customer> & {package_id: string, package_name: string, accepts_payment_link?: boolean}} Subscriber */
 /** @typedef {{phone?: string, address?: string, note?: string}} Contact */
-/** @typedef {{name: string, email: ?string, contact: Contact, is_similar?: boolean}} Customer */
+/** @typedef {{customer?: string, name: string, email: ?string, contact: Contact, is_similar?: boolean}} Customer */
 /** @typedef {{url: string, email: string, expires_at: string, is_queued: boolean}} PaymentLink */
 /** @typedef {{items: Booking[], reservations: Reservation[], similar?: Booking[], similar_reservations?: Reservation[], subscribers?: Subscriber[], has_more_subscribers?: boolean, next: ?string}} Matches */
 /** @typedef {{id: string, name: string, currency: string, min: number, max: number, suggested: number[]}} CardProduct */

@@ -28,18 +28,35 @@ export async function readMatches({ till: { connection, office } }, query) {
   for (const match of [page.items, page.reservations, page.similar ?? [], page.similar_reservations ?? []].flat()) {
     const performance = page.performances?.find(({ id }) => id === match.performance_id);
     match.performanceLabel = performance && dateWords(office, performance);
+    match.isListed = query.q === "";
   }
   return page;
 }
 
-/** Prints who may come, by name, with a box to tick. Wheelchair spaces and companion seats are also listed first, by seat. @param {import("./till.js").Till} till @param {Performance} date */
+/**
+ * Reads a match again if it comes from a list, in which a clerk gets no postal address or note.
+ * @template {{id: string, performance_id: string, isListed?: boolean}} T
+ * @param {Counter} counter
+ * @param {T} match
+ * @param {string} q a search that finds it
+ * @returns {Promise<T>}
+ */
+export async function withDetails(counter, match, q) {
+  const page = match.isListed && await readMatches(counter, { performance_id: match.performance_id, q }).catch(() => null);
+  const found = page && [...page.items, ...page.reservations].find(({ id }) => id === match.id);
+  return { ...match, contact: /** @type {Booking} */ (found || match).contact };
+}
+
+/** Prints who may come, by surname, with a box to tick. Wheelchair spaces and companion seats are also listed first, by seat. @param {import("./till.js").Till} till @param {Performance} date */
 export async function printDoorList({ connection, office }, date) {
   const pages = await allPages(connection.read, `/v1/offices/${office.id}/bookings`, { performance_id: date.id });
   const sold = pages.flatMap((page) => page.items).flatMap((/** @type {Booking} */ booking) => booking.tickets.filter((ticket) => ticket.is_valid).map(
     (ticket) => ({ ...ticket, cells: [ticket.entries > 0 ? "☑" : "☐", ticket.name, `${ticket.place} (${ticket.kind})`, booking.number, [booking.is_disputed && t("till-disputed"), booking.is_blocked && t("till-blocked"), booking.note, ...bookingNotes(booking, t("door-add-ons"))].filter(Boolean).join(": ")] })));
   const reserved = pages[0].reservations.flatMap(({ name, places }) => places.map((seat) => ({ ...seat, cells: ["", name, seatLabel(seat), "", t("till-unpaid")] })));
   const { compare } = new Intl.Collator(language, { numeric: true });
-  const rows = [...sold, ...reserved].sort(({ cells: one }, { cells: other }) => Number(!one[1]) - Number(!other[1]) || compare(one[1], other[1]) || compare(one[2], other[2]));
+  // The surname is the last word before a comma, a bracket or a suffix such as Jr.
+  const surname = (/** @type {string} */ name) => name.replace(/(,| \(| (jr|sr|ii+)\b).*/i, "").trim().split(" ").at(-1);
+  const rows = [...sold, ...reserved].sort(({ cells: one }, { cells: other }) => Number(!one[1]) - Number(!other[1]) || compare(surname(one[1]), surname(other[1])) || compare(one[1], other[1]) || compare(one[2], other[2]));
   const accessible = rows.filter((seat) => seat.seat_kind).sort(compareSeats);
   const line = (cell, words) => make("tr", {}, ...words.map((text) => make(cell, {}, text)));
   const table = (/** @type {{cells: string[]}[]} */ listed) => {
@@ -73,7 +90,7 @@ export function bookingEntry(counter, booking) {
     booking.is_blocked && t("till-blocked"), owed && `${t("till-owed")}: ${money(owed, booking.currency)}`,
   ];
   const title = [booking.name || booking.number, purchase?.outline && purchase.title].filter(Boolean).join(" · ");
-  return entry(title, details, button(t("till-show"), () => showBooking(counter, booking)));
+  return entry(title, details, button(t("till-show"), async () => showBooking(counter, await withDetails(counter, booking, booking.id))));
 }
 
 /** Says why tickets are not valid. @param {Booking} booking @param {boolean} [isExchanged] */

@@ -13,8 +13,6 @@ const SUGGESTIONS_MAX = 4;
 export class CustomerFields {
   /** @type {Partial<Customer>} */
   #known = {};
-  #isReserved = false;
-  #isPicked = false;
   #timer = 0;
 
   /**
@@ -37,19 +35,15 @@ export class CustomerFields {
   }
 
   /**
-   * Returns the fields as a sale takes them. Details that the node already has for this customer are left out, so
-   * that a box office's old copy cannot replace newer ones.
-   * @param {string[]} [always] details to include anyway
-   * @returns {{name?: string, email?: string, contact?: Contact}}
+   * Returns the fields as a sale takes them. A known customer is named, and only their changed details are sent.
+   * @returns {{customer?: string, name?: string, email?: string, contact?: Contact}}
    */
-  read(always = []) {
+  read() {
     const value = (/** @type {string} */ name) => this.#input(name)?.value.trim() ?? "";
-    const email = value("email");
-    const isSamePerson = this.#isReserved || (email !== "" && email === this.#known.email);
-    const stored = isSamePerson ? this.#known.contact : undefined;
+    const { customer, contact } = this.#known;
     const entered = Object.entries({ phone: value("phone"), address: value("address"), note: value("staffNote") });
-    const changed = entered.filter(([name, text]) => text !== (stored?.[name] ?? "") || (text && always.includes(name)));
-    return { name: value("name") || undefined, email: email || undefined, contact: changed.length > 0 ? Object.fromEntries(changed) : undefined };
+    const changed = entered.filter(([name, text]) => text !== (contact?.[name] ?? ""));
+    return { customer, name: value("name") || undefined, email: value("email") || undefined, contact: changed.length > 0 ? Object.fromEntries(changed) : undefined };
   }
 
   /** @param {string} name @returns {?HTMLInputElement} */
@@ -60,8 +54,6 @@ export class CustomerFields {
   /** @param {Partial<Customer>} known a reservation passes its details on to its order */
   #fill(known) {
     this.#known = known;
-    this.#isPicked = false;
-    this.#isReserved = "places" in known;
     const { name, email, contact } = known;
     for (const [key, value] of Object.entries({ name, email, phone: contact?.phone, address: contact?.address, staffNote: contact?.note })) {
       const input = this.#input(key);
@@ -75,7 +67,7 @@ export class CustomerFields {
     const { connection, office } = this.till;
     const q = this.#input("name").value;
     // Another name must not keep the details of the customer who was picked before.
-    if (this.#isPicked) this.#fill({ name: q });
+    if (this.#known.customer) this.#fill({ name: q });
     const read = async () => {
       // The clerk can type the details if the lookup fails.
       const found = q.trim().length < 2 ? null : await connection.read(`/v1/offices/${office.id}/customers?${new URLSearchParams({ q })}`).catch(() => null);
@@ -89,7 +81,6 @@ export class CustomerFields {
     const details = [customer.is_similar && t("till-similar"), ...contactWords(customer)].filter(Boolean).join(" · ");
     return button(make("span", { class: "till-date" }, make("span", { class: "strong" }, customer.name), " ", make("span", { class: "soft small" }, details)), () => {
       this.#fill(customer);
-      this.#isPicked = true;
       const submit = /** @type {HTMLElement} */ (this.element.closest("form").querySelector("button:not([type])"));
       submit.focus();
     }, { look: "quiet option" });

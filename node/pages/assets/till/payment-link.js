@@ -40,8 +40,7 @@ export function askForBasketLink(counter) {
   dialog(t("till-link"), [total, customer.element, hoursField()], {
     submit: t("till-link-send"),
     act: async ({ hours }) => {
-      // Staff find and call a reservation's customer by its own phone number.
-      const body = { sale: { ...basket.basketSale(), ...customer.read(["phone"]) }, expected, expires_in_minutes: Number(hours) * 60 };
+      const body = { sale: { ...basket.basketSale(), ...customer.read() }, expected, expires_in_minutes: Number(hours) * 60 };
       const made = await counter.ring("payment-links", body).catch((error) => {
         if (error.code === "other-amount") showTotal(error.problem.due);
         throw error;

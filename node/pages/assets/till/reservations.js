@@ -5,7 +5,7 @@ import { aside, button, count, counted, dialog, entry, mistake, notice, readFirs
 import { seatLabel } from "../office/seat-kinds.js";
 import { t, texts } from "../texts.js";
 import { tickets } from "../words.js";
-import { toBasket } from "./bookings.js";
+import { toBasket, withDetails } from "./bookings.js";
 import { CustomerFields } from "./customer.js";
 import { askForLink } from "./payment-link.js";
 
@@ -24,11 +24,7 @@ export function reserve(counter) {
     count(t("till-reserve-minutes"), "minutes", { value: 30, required: true }),
   ], {
     submit: t("till-reserve"),
-    act: ({ minutes }) => {
-      const { name, contact: { phone, ...others } = {} } = customer.read();
-      const contact = Object.keys(others).length > 0 ? others : undefined;
-      return counter.post(`/v1/performances/${basket.date?.id}/reservations`, { selection: basket.selection(), name, phone, contact, until_minutes_before: counted(minutes) });
-    },
+    act: ({ minutes }) => counter.post(`/v1/performances/${basket.date?.id}/reservations`, { selection: basket.selection(), ...customer.read(), until_minutes_before: counted(minutes) }),
   }).dataset.ofBasket = "";
 }
 
@@ -51,7 +47,11 @@ export function reservationEntry(counter, reservation, changed) {
   const call = reservation.call_reason && texts.word("till-call", reservation.call_reason);
   const link = button(t("till-link-send"), () => askForLink(counter, reservation));
   link.hidden = !counter.acceptsLink(parts.map((part) => part.performance_id));
-  const actions = [button(t("till-collect"), () => toBasket(counter, () => counter.basket.collect(reservation, labels))), link];
+  const collect = async () => {
+    const opened = await withDetails(counter, reservation, reservation.name);
+    toBasket(counter, () => counter.basket.collect(opened, labels));
+  };
+  const actions = [button(t("till-collect"), collect), link];
   return entry(reservation.name, [reservation.package_name, ...content, ...reservation.places.filter((seat) => seat.seat_kind).map(seatLabel), reservation.phone, reservation.email && `${t("till-link")}: ${reservation.email}`, reservation.contact?.note, call],
     ...(isCancelled ? [] : actions), button(t("till-release"), release));
 }

@@ -1,8 +1,8 @@
 //! Box office services, independent of HTTP. The rules are in the [ledger](marquee_ledger::office).
 //!
 //! - Access: [`staff`] authenticates office members, and [`members`] manages them and their keys.
-//! - Counter: [`tills`], [`search`], [`reservations`] and [`phone_orders`]. A till's devices are its [`printer`], its card
-//!   [`terminal`] and a fiscal [`signer`].
+//! - Counter: [`tills`], [`search`], [`customer_picks`], [`reservations`] and [`phone_orders`]. A till's devices are its
+//!   [`printer`], its card [`terminal`] and a fiscal [`signer`].
 //! - Door: [`door`] verifies ticket codes, records scans and stores door rules and notes. [`old_barcodes`] finds
 //!   imported tickets, and [`scan_reset`] undoes the scans of a postponed performance.
 //! - Branches: [`allotments`] has the requests of a venue and its branches, and [`branches`] synchronizes them.
@@ -13,6 +13,7 @@ pub mod admission_window;
 pub mod allotments;
 pub mod branches;
 pub mod clerk_offices;
+pub mod customer_picks;
 pub mod distributor_report;
 pub mod door;
 pub mod member_notices;
@@ -34,7 +35,6 @@ pub mod venue_report;
 
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
-use marquee_ledger::contact::ContactInput;
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::read::Reader;
 use marquee_ledger::{
@@ -44,6 +44,7 @@ use marquee_replication::Level;
 use marquee_state::levels;
 use marquee_state::partition::Partition;
 
+use self::customer_picks::SaleCustomer;
 #[doc(hidden)]
 pub use crate::compat::office::*;
 use crate::organizations::suspension;
@@ -57,16 +58,16 @@ pub async fn submit_action(
     office: OfficeId,
     act: OfficeCommand,
 ) -> Result<Option<OfficeOutcome>, SalesError> {
-    submit_with_contact(replica, key, office, act, ContactInput::default()).await
+    submit_with_customer(replica, key, office, act, SaleCustomer::default()).await
 }
 
-/// Like [`submit_action`], and stores the customer's details with a sale or reservation.
-async fn submit_with_contact(
+/// Like [`submit_action`], and stores the customer of a sale or reservation.
+async fn submit_with_customer(
     replica: &Replica,
     key: Option<RequestKey>,
     office: OfficeId,
     act: OfficeCommand,
-    contact: ContactInput,
+    SaleCustomer { id, contact }: SaleCustomer,
 ) -> Result<Option<OfficeOutcome>, SalesError> {
     let is_suspended = suspension::performance_sold_by(&act)
         .is_some_and(|performance| suspension::is_suspended(&replica.catalog_cache().read(), performance));
@@ -74,10 +75,14 @@ async fn submit_with_contact(
         Box::pin(suspension::refuse_unless_retry(replica, key, office.partition())).await?;
     }
     let command = Command::Office(office, Box::new(act));
-    let outcome = if contact.is_empty() {
+    let outcome = if id.is_none() && contact.is_empty() {
         replica.submit_ledger(Request { key, command }).await?.result?
     } else {
-        let command = ExtendedCommand::WithContact { command: Box::new(command), contact };
+        let command = Box::new(command);
+        let command = match id {
+            Some(customer) => ExtendedCommand::WithCustomer { command, customer, contact },
+            None => ExtendedCommand::WithContact { command, contact },
+        };
         let result = Box::pin(replica.submit_extended(key, command)).await?.result?;
         let ExtendedOutcome::Base(outcome) = result else { return Err(unexpected_outcome(&result)) };
         outcome

@@ -9,7 +9,8 @@ use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{Hold, HoldId, OfficeId, PerformanceId, RequestKey};
 
-use super::{read_ledger, submit_action, submit_with_contact};
+use super::customer_picks::SaleCustomer;
+use super::{read_ledger, submit_action, submit_with_customer};
 use crate::selling::{PerformanceDetails, SalesError};
 
 /// An open reservation: its id, its customer and the hold on its seats.
@@ -38,8 +39,21 @@ pub async fn reserve_for_customer(
     secret: Secret,
     contact: ContactInput,
 ) -> Result<Option<OpenReservation>, SalesError> {
+    reserve_for_pick(replica, key, performance, selection, reservation, secret, contact.into()).await
+}
+
+/// Like [`reserve_for_customer`], and links the reservation to a picked customer.
+pub async fn reserve_for_pick(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    performance: PerformanceId,
+    selection: Selection,
+    reservation: Reservation,
+    secret: Secret,
+    customer: SaleCustomer,
+) -> Result<Option<OpenReservation>, SalesError> {
     let reserve = OfficeCommand::Desk(DeskCommand::Reserve { performance, selection, reservation, secret });
-    let outcome = submit_with_contact(replica, key, performance.office(), reserve, contact).await?;
+    let outcome = submit_with_customer(replica, key, performance.office(), reserve, customer).await?;
     let open = read_ledger(replica, |ledger| ledger.reservations(performance))?;
     Ok(open.into_iter().find(|(id, ..)| outcome == Some(OfficeOutcome::Reserved(*id))))
 }

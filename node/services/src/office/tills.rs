@@ -10,8 +10,9 @@ use marquee_ledger::office::till::{DeviceJob, Operation, Receipt, ReceiptAnnotat
 use marquee_ledger::office::{OfficeCommand, OfficeOutcome};
 use marquee_ledger::{ExtendedCommand, ExtendedOutcome, Money, Outcome, RequestKey, TillId};
 
+use super::customer_picks::SaleCustomer;
 use super::terminal::{self, CardResult};
-use super::{has_after_sales_rules, read_ledger, submit_action, submit_with_contact};
+use super::{has_after_sales_rules, read_ledger, submit_action, submit_with_customer};
 use crate::organizations::shares::{lacks_refund_consent, withheld_permissions};
 use crate::selling::{SalesError, unexpected_outcome};
 
@@ -50,7 +51,7 @@ pub async fn submit_operation(
     language: &str,
 ) -> Result<u64, SalesError> {
     let job = device_job(devices, language);
-    submit_for_customer(replica, key, till, clerk, operation, job, ContactInput::default()).await
+    submit_for_pick(replica, key, till, clerk, operation, job, SaleCustomer::default()).await
 }
 
 /// Like [`submit_operation`], and stores the customer's details with a sale.
@@ -59,10 +60,24 @@ pub async fn submit_for_customer(
     replica: &Replica,
     key: Option<RequestKey>,
     till: TillId,
+    clerk: Clerk,
+    operation: Operation,
+    job: DeviceJob,
+    contact: ContactInput,
+) -> Result<u64, SalesError> {
+    submit_for_pick(replica, key, till, clerk, operation, job, contact.into()).await
+}
+
+/// Like [`submit_for_customer`], and links the sale to a picked customer.
+#[compile_once]
+pub async fn submit_for_pick(
+    replica: &Replica,
+    key: Option<RequestKey>,
+    till: TillId,
     mut clerk: Clerk,
     mut operation: Operation,
     job: DeviceJob,
-    contact: ContactInput,
+    customer: SaleCustomer,
 ) -> Result<u64, SalesError> {
     // The ledger then rejects a new operation, but still answers the retry of one that had the guest's consent.
     let withheld = withheld_permissions(replica, till.office(), &operation)?;
@@ -78,7 +93,7 @@ pub async fn submit_for_customer(
     }
     let ring = TillCommand::Ring { clerk: clerk.name, operation, job, permissions: clerk.permissions };
     let action = OfficeCommand::Till(till.number(), ring);
-    let outcome = submit_with_contact(replica, key, till.office(), action, contact).await?;
+    let outcome = submit_with_customer(replica, key, till.office(), action, customer).await?;
     let Some(OfficeOutcome::Receipt(number)) = outcome else { return Err(unexpected_outcome(&outcome)) };
     Ok(number)
 }

@@ -59,6 +59,8 @@ pub(super) enum Guesser {
     Clerk(u32, u128),
     /// The same, for the codes of preprinted cards to sell.
     SellingClerk(u32, u128),
+    /// The same, for the customers whose details the clerk reads.
+    ReadingClerk(u32, u128),
 }
 
 struct WrongCodes {
@@ -188,12 +190,13 @@ impl GuessLimiter {
                 counters.clear();
             }
         }
-        for &(guesser, _limit) in limits {
+        for &(guesser, limit) in limits {
             let counter = counters.entry(guesser).or_insert(WrongCodes { until_ms: 0, hashes: Vec::new() });
             if counter.until_ms <= now_ms {
                 *counter = WrongCodes { until_ms: now_ms + window_ms, hashes: Vec::new() };
             }
-            if counter.hashes.len() < PERFORMANCE_LIMIT && !counter.hashes.contains(&hash) {
+            let has_room = limit < usize::MAX || counter.hashes.len() < PERFORMANCE_LIMIT;
+            if has_room && !counter.hashes.contains(&hash) {
                 counter.hashes.push(hash);
             }
         }

@@ -26,6 +26,7 @@ pub mod consistency_check;
 pub mod contacts;
 mod debts;
 mod decline_limit;
+mod detail_views;
 pub(crate) mod documents;
 pub mod door_status;
 mod early_refusal;

@@ -132,3 +132,162 @@ async fn an_imported_subscriber_has_a_page_before_their_first_order() {
     assert_eq!(seller.get(&format!("bookings/{later}/customer")).await["contact"]["phone"], "312 555 0100");
     show.close().await;
 }
+
+#[tokio::test]
+async fn a_picked_regular_without_an_email_address_stays_one_customer() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (office, seller, clerk) = open_till(&show).await;
+    let trades = till_path(office, "/trades");
+    let first = sell(&show, &clerk, json!({})).await;
+    // The first pick names the order, and creates the customer.
+    let picked = known_customers(&show, &clerk, "mu").await[0]["customer"].clone();
+    let tickets = [best_seats_sale(show.performance, 1)];
+    let sale = json!({"tickets": tickets, "customer": picked, "contact": {"phone": "312 555 0100"}});
+    let basket = json!({"basket": {"sale": sale}, "tender": "cash"});
+    let sold = clerk.send_with_key(Some("basket"), "POST", &trades, basket.clone()).await;
+    let repeated = clerk.send_with_key(Some("basket"), "POST", &trades, basket).await;
+    assert_eq!((sold.status.as_u16(), &sold.json()["number"]), (201, &repeated.json()["number"]));
+
+    let picked = known_customers(&show, &clerk, "3125550100").await[0]["customer"].clone();
+    let reservation = json!({
+        "selection": {"best_available": {"quantity": 1}}, "name": "Zoë Müller", "customer": picked,
+        "contact": {"note": "Aisle"},
+    });
+    let reserved = clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
+    assert_eq!(reserved["phone"], "312 555 0100");
+    let collection = json!({"performance_id": show.performance, "reservation_id": reserved["id"]});
+    clerk.post(&trades, json!({"sale": collection, "tender": "cash"})).await;
+
+    let known = known_customers(&show, &clerk, "muller").await;
+    assert_eq!((known.len(), &known[0]["customer"]), (1, &picked));
+    assert_eq!(seller.get(&format!("bookings/{first}/customer")).await["contact"]["note"], "Aisle");
+    let found = clerk.get(&format!("offices/{office}/bookings?all_performances=true&q=3125550100")).await;
+    assert_eq!(found["items"].as_array().unwrap().len(), 3);
+
+    let mut unknown = best_seats_sale(show.performance, 1);
+    unknown["customer"] = json!("Zoë");
+    clerk
+        .send("POST", &trades, json!({"sale": unknown, "tender": "cash"}))
+        .await
+        .assert_problem(422, "invalid");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn people_who_share_an_email_address_keep_their_own_details() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (_office, seller, clerk) = open_till(&show).await;
+    let mut bookings = Vec::new();
+    for name in ["Ada King", "Bo King"] {
+        let fields = json!({"name": name, "email": "kings@example.com", "contact": {"note": name}});
+        bookings.push(sell(&show, &clerk, fields).await);
+    }
+    sell(&show, &clerk, json!({"name": "Cy King", "email": "kings@example.com"})).await;
+    let path = format!("bookings/{}/customer", bookings[1]);
+    assert_eq!(seller.send("PATCH", &path, json!({"note": "Corrected"})).await.status, 200);
+    for words in ["king", "kings@example.com"] {
+        let known = known_customers(&show, &clerk, words).await;
+        let mut notes: Vec<_> = known
+            .iter()
+            .map(|found| (expect_str(&found["name"]), expect_str(&found["contact"]["note"])))
+            .collect();
+        notes.sort_unstable();
+        assert_eq!(notes, [("Ada King", "Ada King"), ("Bo King", "Corrected"), ("Cy King", "")], "{words}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_guest_seller_gets_only_the_name_and_email_address_of_a_pick() {
+    let mut show = SalesFixture::with_fast_hashing().await;
+    let (_office, host, clerk) = open_till(&show).await;
+    let contact = json!({"phone": "312 555 0100", "note": "Donor"});
+    let own = sell(&show, &clerk, json!({"email": "zoe@example.com", "contact": contact})).await;
+    let picked = known_customers(&show, &clerk, "muller").await[0]["customer"].clone();
+
+    let guest = OfficeClient { at: clerk.at, bearer: show.sign_up("ann@example.com", "Ann").await };
+    let operator = OfficeClient { at: clerk.at, bearer: show.bearer(STRANGER, &[Role::Operator]) };
+    let organization = guest.post("organizations", json!({"name": "Touring"})).await["id"].clone();
+    let status = format!("organizations/{}/status", expect_str(&organization));
+    operator.send_ok("PUT", &status, json!({"status": "active"})).await;
+    let hosted = host.get(&format!("performances/{}", show.performance)).await;
+    let share = json!({"venue_id": hosted["venue"]["id"], "organization_id": organization});
+    host.post(&format!("organizations/{}/shares", OrganizationId::from_owner(ORGANIZER)), share).await;
+    let event = guest.post("events", json!({"title": "Hamlet", "kind": "theatre"})).await;
+    let performance = json!({
+        "event_id": event["id"], "hall_id": hosted["hall"]["id"], "starts_at": "2099-06-10T19:30",
+        "currency": "USD", "concessions": ["adult"],
+        "prices": [{"category": "best", "amount": 4_500}, {"category": "floor", "amount": 1_500}],
+    });
+    show.performance = expect_str(&guest.post("performances", performance).await["id"]).parse().unwrap();
+
+    let fields = json!({"name": null, "customer": picked, "contact": {"note": "Major donor"}});
+    let booking = sell(&show, &clerk, fields).await;
+    let sold = guest.get(&format!("bookings/{booking}/customer")).await;
+    assert_eq!((&sold["name"], &sold["email"]), (&json!("Zoë Müller"), &json!("zoe@example.com")));
+    assert_eq!(sold["contact"], json!({"phone": "", "address": "", "note": ""}));
+    assert_eq!(host.get(&format!("bookings/{own}/customer")).await["contact"]["note"], "Major donor");
+
+    guest.send_ok("PATCH", &format!("bookings/{booking}/customer"), json!({"note": "Critic"})).await;
+    let reservation =
+        json!({"selection": {"best_available": {"quantity": 1}}, "name": "Zoë Müller", "customer": booking});
+    let reserved = clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
+    assert_eq!(reserved["contact"]["note"], "", "a clerk does not see a guest's note");
+    show.close().await;
+}
+
+#[tokio::test]
+async fn a_clerk_reads_addresses_and_notes_only_in_searches_and_up_to_a_limit() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (office, manager, clerk) = open_till(&show).await;
+    let contact = json!({"phone": "312 555 0100", "address": "1 Quay", "note": "Aisle"});
+    let id = sell(&show, &clerk, json!({"contact": contact})).await;
+    let reservation =
+        json!({"selection": {"best_available": {"quantity": 1}}, "name": "Bo", "contact": contact});
+    clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
+    let path = |query: &str| format!("offices/{office}/bookings?performance_id={}&{query}", show.performance);
+
+    let phone_only = json!({"phone": "312 555 0100", "address": "", "note": ""});
+    for query in ["", "q=-", "all_performances=true"] {
+        let list = clerk.get(&path(query)).await;
+        assert_eq!(
+            [&list["items"][0]["contact"], &list["reservations"][0]["contact"]],
+            [&phone_only; 2],
+            "{query}"
+        );
+    }
+    let opened = format!("q={id}");
+    for (caller, query) in [(&clerk, "q=muller"), (&clerk, opened.as_str()), (&manager, "")] {
+        assert_eq!(caller.get(&path(query)).await["items"][0]["contact"], contact, "{query}");
+    }
+
+    let count = |number: usize| {
+        let mut other = ContactDetails::default();
+        other.note.text = number.to_string();
+        show.house.app.selling.count_detail_view(office.venue(), "Kim", &other)
+    };
+    // The details above have counted once, however often they were shown.
+    assert_eq!((0..2_000).take_while(|number| count(*number).is_ok()).count(), 999);
+    clerk.send("GET", &path("q=muller"), Value::Null).await.assert_problem(429, "rate-limited");
+    clerk.get(&path("")).await;
+    show.close().await;
+}
+
+#[tokio::test]
+async fn suggestions_list_each_buyer_once_and_stop_at_ten() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (_office, _seller, clerk) = open_till(&show).await;
+    let mut file = String::from("order,area,price,status,name,email\n1,Floor,15,paid,Anna Maria Evans,\n");
+    for number in 2..=13 {
+        file += &format!("{number},Floor,15,paid,Anna Evans,anna{}@example.com\n", number.max(5));
+    }
+    assert_eq!(upload(&show, "", &file).await["tickets"]["imported"], 13);
+    let known = known_customers(&show, &clerk, "anna+evans").await;
+    assert_eq!(
+        (known.len(), &known[9]["name"], &known[9]["is_similar"]),
+        (10, &json!("Anna Maria Evans"), &json!(false))
+    );
+    sell(&show, &clerk, json!({"name": "Anna Evans", "email": "another@example.com"})).await;
+    assert_eq!(known_customers(&show, &clerk, "anna+evans").await.len(), 10);
+    show.close().await;
+}
