@@ -346,6 +346,35 @@ test("a theater's clerk answers five calls from the search box", async (t) => {
   });
 });
 
+test("a regular without an e-mail address stays one customer, and the door list sorts by surname", async () => {
+  const sell = (/** @type {object} */ customer) => organizer("POST", trades, { sale: { performance_id: friday.id, selection: ONE_SEAT, ...customer }, tender: "cash" });
+  for (const name of ["Adam Young Jr.", "Dr. Ines de Vries", "Baker, Tom"]) await sell({ name });
+  await sell({ name: "Zoe Abbott", contact: { note: "Brings a guide dog" } });
+  await till.reload();
+  await till.locator("[data-testid=live][data-state=live]").waitFor();
+  await press(till, "1");
+  await press(till, "Reserve");
+  await top().getByLabel("Name").fill("abb");
+  await top().getByTestId("customers").getByRole("button", { name: "Zoe Abbott" }).click();
+  await top().getByLabel("Phone").fill("312 555 0177");
+  await press(top(), "Reserve");
+  await shows(till, "Zoe Abbott: reserved");
+  const { items } = await organizer("GET", `/v1/offices/${stage.venue}/customers?q=abbott`);
+  assert.deepEqual(items.map(({ contact }) => contact), [{ phone: "312 555 0177", address: "", note: "Brings a guide dog" }]);
+
+  await till.evaluate(() => (window.print = () => {}));
+  await till.keyboard.press("m");
+  await press(till, "Print door list");
+  await till.locator(".door-list").waitFor({ state: "attached" });
+  const names = await till.locator(".door-list tbody td:nth-child(2)").allTextContents();
+  assert.deepEqual([...new Set(names)].filter((name) => /Young|Vries|Baker|Abbott/.test(name)), ["Zoe Abbott", "Baker, Tom", "Dr. Ines de Vries", "Adam Young Jr."]);
+
+  // The list has no notes, so opening a booking reads it again.
+  await press(till, "Find booking");
+  await press(top().getByRole("listitem").filter({ hasText: "Zoe Abbott" }), "Show");
+  await shows(top(), "Brings a guide dog");
+});
+
 test("the till offers no payment link that could not be paid", async () => {
   await till.route(/\/v1\/offices\/[^/]+\/performances/, async (route) => {
     const json = await (await route.fetch()).json();

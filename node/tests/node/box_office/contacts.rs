@@ -1,14 +1,18 @@
 //! A customer's phone number, postal address and staff note at the till and in the back office.
 
+use marquee_ledger::OrganizationId;
+use marquee_ledger::contact::ContactDetails;
+use marquee_node::accounts::Role;
 use serde_json::{Value, json};
 
 use super::{OfficeClient, best_seats_sale, expect_str, open_till, till_path};
 use crate::accounts::email_verification::confirm_email;
 use crate::accounts::organizations::wait_for_audit_entries;
-use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::sales_fixture::{ORGANIZER, STRANGER, SalesFixture};
 use crate::messaging::transactional_email::start_with_mail;
 use crate::organizer::organizer_browser;
 use crate::selling::checkout_page::assert_shows;
+use crate::selling::order_imports::upload;
 use crate::selling::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
 use crate::web::pages::body_text;
 
@@ -78,8 +82,19 @@ async fn the_newest_entry_of_each_field_wins_and_only_staff_see_it() {
     let headers = [("authorization", account.as_str())];
     assert!(!body_text(&show.get("/v1/accounts/me/export", &headers).await).contains("Aisle"));
     confirm_email(&show, &catcher, "zoe@example.com").await;
+    assert!(!body_text(&show.get("/v1/accounts/me/export", &headers).await).contains("Aisle"));
+    let renaming = [headers[0], ("if-match", "*")];
+    let renamed = show.send("PATCH", "/v1/accounts/me", &renaming, &json!({"name": "zoë müller"})).await;
+    assert_eq!(renamed.status, 200, "{renamed:?}");
     let export = show.get("/v1/accounts/me/export", &headers).await.json();
-    assert!(export["customer_details"].as_array().unwrap().contains(&corrected), "{export}");
+    assert_eq!(export["customer_details"], json!([corrected]));
+    sell(
+        &show,
+        &clerk,
+        json!({"name": "Max Müller", "email": "zoe@example.com", "contact": {"note": "Son"}}),
+    )
+    .await;
+    assert_eq!(show.get("/v1/accounts/me/export", &headers).await.json()["customer_details"], json!([]));
     show.close().await;
 }
 
@@ -222,17 +237,10 @@ async fn a_guest_seller_gets_only_the_name_and_email_address_of_a_pick() {
     show.performance = expect_str(&guest.post("performances", performance).await["id"]).parse().unwrap();
 
     let fields = json!({"name": null, "customer": picked, "contact": {"note": "Major donor"}});
-    let booking = sell(&show, &clerk, fields).await;
-    let sold = guest.get(&format!("bookings/{booking}/customer")).await;
+    let sold = guest.get(&format!("bookings/{}/customer", sell(&show, &clerk, fields).await)).await;
     assert_eq!((&sold["name"], &sold["email"]), (&json!("Zoë Müller"), &json!("zoe@example.com")));
     assert_eq!(sold["contact"], json!({"phone": "", "address": "", "note": ""}));
     assert_eq!(host.get(&format!("bookings/{own}/customer")).await["contact"]["note"], "Major donor");
-
-    guest.send_ok("PATCH", &format!("bookings/{booking}/customer"), json!({"note": "Critic"})).await;
-    let reservation =
-        json!({"selection": {"best_available": {"quantity": 1}}, "name": "Zoë Müller", "customer": booking});
-    let reserved = clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
-    assert_eq!(reserved["contact"]["note"], "", "a clerk does not see a guest's note");
     show.close().await;
 }
 

@@ -138,6 +138,15 @@ async fn venue_that_has_just_arrived_sells_offline_without_the_feed() {
     assert_eq!(found["similar"][0]["id"], booking["id"]);
     let known = clerk.get(&format!("offices/{office}/customers?q=Jorg+Miller")).await;
     assert_eq!(known["items"][0]["contact"]["phone"], "0171 5550123");
+    let mut sale = best_seats_sale(on_sale.performance, 1);
+    sale["name"] = Value::Null;
+    sale["customer"] = known["items"][0]["customer"].clone();
+    for _visit in 0..2 {
+        clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
+    }
+    let found = clerk.get(&format!("offices/{office}/bookings?all_performances=true&q=01715550123")).await;
+    assert_eq!(found["items"][2]["name"], "Jörg Müller");
+    assert_eq!(clerk.get(&format!("offices/{office}/customers?q=Jorg+Miller")).await, known);
     trio.close().await;
 }
 
