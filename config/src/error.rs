@@ -9,6 +9,7 @@ use serde_path_to_error::{Path, Segment};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use crate::redaction::redact_message;
 use crate::{ExtendedSettings, ListenAddress, Settings, extended};
 
 /// Error returned when the configuration cannot be loaded.
@@ -166,7 +167,7 @@ impl<'a> TomlDocument<'a> {
             line,
             column,
             key: key.to_owned(),
-            detail: reword_unknown_field(key, message),
+            detail: redact_message(&reword_unknown_field(key, message)),
         }
     }
 

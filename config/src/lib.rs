@@ -47,6 +47,7 @@ mod organizations;
 mod payments;
 mod planning;
 mod quotas;
+mod redaction;
 mod regions;
 mod relay;
 mod replication;

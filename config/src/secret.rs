@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use serde::{Deserialize, Deserializer, de};
 use zeroize::Zeroizing;
 
+use crate::redaction::redact_message;
+
 /// A secret string, such as an API key or a webhook signing secret. It is redacted in debug output and zeroed
 /// on drop.
 #[derive(Clone, PartialEq, Eq, Deserialize)]
@@ -62,7 +64,7 @@ impl<'de> Deserialize<'de> for SecretSource {
         // The derived errors quote the value.
         SecretForms::deserialize(deserializer).map_err(|_quotes_secret| {
             de::Error::custom(
-                r#"write a secret as { file = "PATH" }, { env = "NAME" } or { text = "SECRET" }"#,
+                r#"is a secret; write { file = "PATH" }, { env = "NAME" } or { text = "SECRET" }"#,
             )
         })
     }
@@ -72,7 +74,7 @@ impl<'de> Deserialize<'de> for SecretSource {
 #[derive(Debug, thiserror::Error)]
 pub enum SecretError {
     /// The file could not be read.
-    #[error("cannot read the secret in {}", .file.display())]
+    #[error("cannot read the secret in {}", redact_message(&.file.to_string_lossy()))]
     File {
         /// Path of the file.
         file: PathBuf,
@@ -80,7 +82,7 @@ pub enum SecretError {
         source: std::io::Error,
     },
     /// The environment variable is missing, or is not UTF-8.
-    #[error("cannot read the secret in the environment variable {name}")]
+    #[error("cannot read the secret in the environment variable {}", redact_message(.name))]
     Env {
         /// Name of the variable.
         name: String,
@@ -130,7 +132,7 @@ mod tests {
         for value in [r#""7734""#, "7734", "{ text = 7734 }", r#"{ 7734 = "" }"#, r#"["7734"]"#] {
             for key in ["cluster.payments.api_key", "cluster.archive.session_token"] {
                 let error = crate::Settings::parse(&format!("{key} = {value}"), "x").unwrap_err().to_string();
-                assert!(error.contains(&format!("{key}: write a secret as")), "{error}");
+                assert!(error.contains(&format!("{key}: is a secret; write")), "{error}");
                 assert!(!error.contains("7734"), "{error}");
             }
         }

@@ -13,6 +13,7 @@ use toml::{Table, Value};
 
 use super::values::{InvalidSetting, TOTAL_BYTES_MAX};
 use super::{read_limited, secret_source};
+use crate::redaction::{REDACTED, redact_url};
 use crate::{SecretSource, archive};
 
 const ARCHIVE_KEY: &str = "cluster.archive.key_file";
@@ -21,7 +22,6 @@ const PAGES: &str = "cluster.seller.pages";
 /// The settings whose files each node writes to its disk.
 pub(super) const PUBLIC_FILE_KEYS: [&str; 2] = [APPLE_PAY, PAGES];
 const PAGES_MAX: usize = 100;
-const REDACTED: &str = "<secret>";
 
 pub(super) fn table_of(name: &str, text: &str) -> Value {
     Value::Table(Table::from_iter([(name.to_owned(), Value::from(text))]))
@@ -93,20 +93,6 @@ pub(super) fn redact(key: &str, value: &Value) -> String {
             redacted.map(|value| redact_url(&value.to_string())).unwrap_or_default()
         }
     }
-}
-
-/// Hides the user and password of each URL in `text`.
-pub(super) fn redact_url(text: &str) -> String {
-    let parts = text.split("://").enumerate().map(|(index, part)| {
-        let authority = part.split(['/', '"', ' ']).next().unwrap_or_default();
-        // A password may contain an unescaped delimiter.
-        let authority = if authority.contains(':') { part } else { authority };
-        match authority.rfind('@').filter(|_at| index > 0) {
-            Some(at) => format!("{REDACTED}{}", &part[at..]),
-            None => part.to_owned(),
-        }
-    });
-    parts.collect::<Vec<_>>().join("://")
 }
 
 fn map_secrets(value: &Value, map: &dyn Fn(SecretSource) -> Result<Value, String>) -> Result<Value, String> {

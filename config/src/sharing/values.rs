@@ -40,12 +40,12 @@ pub struct InvalidSetting {
 }
 
 impl InvalidSetting {
-    /// Creates the error, and hides the credentials of any URL in `detail`.
+    /// Creates the error, and hides anything in `detail` that looks like a secret.
     #[must_use]
     pub fn new(key: &str, detail: impl AsRef<str>) -> Self {
         Self {
             key: key.chars().take(KEY_BYTES_MAX).collect(),
-            detail: embedding::redact_url(detail.as_ref()),
+            detail: crate::redaction::redact_message(detail.as_ref()),
         }
     }
 
@@ -56,10 +56,6 @@ impl InvalidSetting {
 
 impl From<ConfigError> for InvalidSetting {
     fn from(error: ConfigError) -> Self {
-        // The parser would quote a secret that was written in place of its source.
-        if error.detail.contains("`file`, `env`") {
-            return Self::new(&error.key, "is a secret; write { file = \"PATH\" } or { env = \"NAME\" }");
-        }
         Self::new(&error.key, error.detail)
     }
 }

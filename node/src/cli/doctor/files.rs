@@ -5,7 +5,9 @@ use std::io::ErrorKind;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use marquee_config::{Encryption, ExtendedSettings, GatewayKind, SecretError, SecretSource, Settings};
+use marquee_config::{
+    Encryption, ExtendedSettings, GatewayKind, InvalidSetting, SecretError, SecretSource, Settings,
+};
 use marquee_pages::selling::legal::missing_settings;
 use rustix::fs::{Access, access};
 use tokio_util::sync::CancellationToken;
@@ -136,7 +138,8 @@ fn check_file(setting: &str, file: &Path) -> Finding {
         DKIM_KEY => "copy the key from another node, or generate it with `marquee mail key`",
         _ => "create the file, or correct the path",
     };
-    Finding::failed(format!("{setting}: cannot read {path}: {error}"), fix)
+    // `InvalidSetting` hides a secret that was written in place of its file or variable.
+    Finding::failed(InvalidSetting::new(setting, format!("cannot read {path}: {error}")).to_string(), fix)
 }
 
 /// Returns `None` for a valid secret that is written in the configuration itself.
@@ -152,7 +155,8 @@ fn check_secret(settings: &Settings, setting: &str, source: &SecretSource) -> Op
     let invalid = match (source.read(), source) {
         // The service may have its own environment. The error's cause is omitted: it can contain the value.
         (Err(SecretError::Env { name, .. }), _) => {
-            let detail = format!("{setting}: the environment variable {name} is not set in this shell");
+            let detail = format!("the environment variable {name} is not set in this shell");
+            let detail = InvalidSetting::new(setting, detail).to_string();
             return Some(Finding::warning(detail, "set it for the service, and here to check its value"));
         }
         (Err(error), _) => Some(format_error_chain(&error)),
