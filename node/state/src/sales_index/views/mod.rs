@@ -25,7 +25,7 @@ use super::Sale;
 use super::entries::Entries;
 
 /// Raise the first byte whenever a view derives anything else from the same row. Nodes then rebuild their indexes.
-pub(super) const FORMAT: [u8; 3] = [6, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
+pub(super) const FORMAT: [u8; 3] = [7, char::UNICODE_VERSION.0, char::UNICODE_VERSION.1];
 
 /// The first byte of a view's keys. The values below 3 are the index's own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

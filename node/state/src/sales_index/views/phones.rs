@@ -13,13 +13,16 @@ use marquee_ledger::{CustomerId, FatalError, Order, OrderId, OrganizationId, Pac
 use super::lookup::{ORDERS_PER_NUMBER_MAX, scope};
 use crate::sales_index::entries::Entries;
 use crate::sales_index::{Direction, KeyRange, SalesIndex, Scope, View, id_at};
+use crate::sanitize::normalize_to_ascii;
 
 /// The fewest digits that identify a phone number without its country code.
 pub const PHONE_DIGITS_MIN: usize = 6;
 /// An international number has up to 15 digits, and a dialing prefix such as 011 may precede it.
 const PHONE_DIGITS_MAX: usize = 17;
 /// Bounds the postings of a long answer, and the lookups of a long search.
-const NUMBERS_PER_TEXT_MAX: usize = 4;
+const NUMBERS_PER_TEXT_MAX: usize = 6;
+/// A longer run of digits and spaces is not split into numbers, which bounds the work.
+const LIST_BYTES_MAX: usize = 100;
 const ID_BYTES: usize = size_of::<u128>();
 
 impl SalesIndex {
@@ -88,8 +91,10 @@ impl SalesIndex {
 /// Returns whether two texts contain the same phone number, in any notation.
 #[must_use]
 pub fn share_phone_number(first: &str, second: &str) -> bool {
+    let others = phone_numbers(second);
     phone_numbers(first)
-        .any(|one| phone_numbers(second).any(|other| is_same_number(one.as_bytes(), other.as_bytes())))
+        .iter()
+        .any(|one| others.iter().any(|other| is_same_number(one.as_bytes(), other.as_bytes())))
 }
 
 pub(super) fn post_answers(entries: &mut Entries, order: &Order) {
@@ -108,28 +113,53 @@ pub(super) fn post(entries: &mut Entries, view: View, venue: u32, ids: [u128; 2]
 
 /// Returns the digits of each phone number in a text, without trunk and international prefixes. A letter ends a number,
 /// which cuts off an extension.
-fn phone_numbers(text: &str) -> impl Iterator<Item = String> {
-    let is_part =
-        |letter: char| letter.is_ascii_digit() || letter.is_whitespace() || "+-–‑./()".contains(letter);
-    let digits = |written: &str| {
-        let mut groups: Vec<&str> = written.split(|letter: char| !letter.is_ascii_digit()).collect();
-        groups.retain(|group| !group.is_empty());
-        // The trunk prefix in `+44 (0)20` is not dialed.
-        if groups.get(1) == Some(&"0") {
-            groups.remove(1);
+fn phone_numbers(text: &str) -> Vec<String> {
+    let mut numbers = Vec::new();
+    if text.contains('@') || !text.contains(char::is_numeric) {
+        return numbers;
+    }
+    let text = normalize_to_ascii(text);
+    // A plus sign begins a number, so it also ends the previous one.
+    for written in text.split(|letter: char| !letter.is_ascii_digit() && !" -./()".contains(letter)) {
+        // A slash separates two numbers, or an area code from the rest.
+        let is_list = written.split('/').all(|part| digits(part).len() > PHONE_DIGITS_MIN);
+        for part in written.split(|letter: char| is_list && letter == '/') {
+            add_numbers(&mut numbers, part);
         }
-        groups.concat().trim_start_matches('0').to_owned()
-    };
-    let text = if text.contains('@') { "" } else { text };
-    text.split(move |letter: char| !is_part(letter))
-        .flat_map(move |written| {
-            // A slash separates two numbers, or an area code from the rest.
-            let is_list = written.split('/').all(|part| digits(part).len() > PHONE_DIGITS_MIN);
-            written.split(move |letter: char| is_list && letter == '/')
-        })
-        .map(digits)
-        .filter(|number| (PHONE_DIGITS_MIN..=PHONE_DIGITS_MAX).contains(&number.len()))
-        .take(NUMBERS_PER_TEXT_MAX)
+    }
+    numbers.truncate(NUMBERS_PER_TEXT_MAX);
+    numbers
+}
+
+/// Adds a number. If it is long enough to be two numbers, also adds the parts around its most central space.
+fn add_numbers(numbers: &mut Vec<String>, written: &str) {
+    let number = digits(written);
+    let length = number.len();
+    if (PHONE_DIGITS_MIN..=PHONE_DIGITS_MAX).contains(&length) {
+        numbers.push(number);
+    }
+    if length <= 2 * PHONE_DIGITS_MIN || written.len() > LIST_BYTES_MAX {
+        return;
+    }
+    let halves = written.match_indices(' ').map(|(position, _space)| written.split_at(position));
+    let central =
+        halves.map(|(left, right)| (digits(left).len().min(digits(right).len()), left, right)).max();
+    if let Some((shorter, left, right)) = central
+        && shorter > PHONE_DIGITS_MIN
+    {
+        add_numbers(numbers, left);
+        add_numbers(numbers, right);
+    }
+}
+
+fn digits(written: &str) -> String {
+    let mut groups: Vec<&str> = written.split(|letter: char| !letter.is_ascii_digit()).collect();
+    groups.retain(|group| !group.is_empty());
+    // The trunk prefix in `+44 (0)20` is not dialed.
+    if groups.get(1) == Some(&"0") {
+        groups.remove(1);
+    }
+    groups.concat().trim_start_matches('0').to_owned()
 }
 
 /// Either number may lack the country code or the area code.
@@ -156,6 +186,16 @@ mod tests {
             ("0171/5550123", "+49 (0) 171 5550123", true),
             ("home 555 0123, cell 555 0199", "Smith 5550199", true),
             ("555 0100 / 555 0199", "555 0100", true),
+            ("312 555 0199 312 555 0100", "+1 312 555 0199", true),
+            ("312 555 0199 312 555 0100", "+1 312 555 0100", true),
+            ("312 555 0199 312 555 0100", "212 555 0100", false),
+            ("555-0100 555-0199", "555 0100", true),
+            ("555 0100 +49 171 555 0123", "555 0100", true),
+            ("0171 5550123 030 1234567", "+49 171 5550123", true),
+            ("011 49 171 555 0123", "0171 5550123", true),
+            ("312\u{2010}555\u{2011}0199", "3125550199", true),
+            ("０３－５５５５－０１９９", "03 5555 0199", true),
+            ("0100 555 0199", "٠١٠٠٥٥٥٠١٩٩", true),
             ("312 555 0199", "212 555 0199", false),
             ("312 555 0199", "0199", false),
             ("312 555 0199", "3125550199@example.org", false),
