@@ -2,8 +2,8 @@
 //!
 //! Each hold becomes an ordinary order. The *first order* has the payment, with its refunds, disputes and receivable. The
 //! others are its *members*: they show the status of that payment, and share its money through the
-//! [purchase](crate::commerce::Purchase), which is stored at checkout. On a till's invoice, each member has
-//! [its own receivable](Order::has_own_invoice) instead.
+//! [purchase](crate::commerce::Purchase), which is stored at checkout. On a till's invoice without a package, each
+//! member has [its own receivable](Order::has_own_invoice) instead.
 
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;

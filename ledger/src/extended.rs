@@ -15,7 +15,8 @@ use crate::cards::{CardCommand, CardRefusal, CardState, CreditSource};
 use crate::checkout::HoldResize;
 use crate::command::{Answer, Command, Outcome, PlacedHold, Secret};
 use crate::commerce::{
-    PaymentReversal, Purchase, RefundCommand, StatementCommand, StatementRefusal, TillSettlement,
+    PaymentReversal, Purchase, RefundCommand, RefundsPayment, StatementCommand, StatementRefusal,
+    TillSettlement,
 };
 use crate::contact::{ContactInput, InvalidContact};
 use crate::contact_records::ContactCorrection;
@@ -263,6 +264,10 @@ pub enum ExtendedCommand {
     /// Takes back a bank payment that was recorded by mistake. Issued tickets stay valid.
     #[stored(since = 20)]
     ReversePayment(Box<PaymentReversal>),
+    /// Records that all [payable debts](crate::Order::payable_debts) of a purchase were paid without the gateway or a
+    /// till. Counts them.
+    #[stored(since = 22)]
+    MarkRefundsPaid(Box<RefundsPayment>),
     /// Takes a payment for an invoice or bank transfer at a till, or pays out owed refunds, and issues a receipt.
     #[stored(since = 20)]
     SettleAtTill(Box<TillSettlement>),
@@ -342,6 +347,7 @@ impl ExtendedCommand {
             Self::IssuePaymentLink(request) => Some(request.reservation.partition()),
             Self::RecordPayment(payment) => Some(payment.order.partition()),
             Self::ReversePayment(reversal) => Some(reversal.order.partition()),
+            Self::MarkRefundsPaid(payment) => Some(payment.order.partition()),
             Self::TradeAtTill(request) => Some(request.till.partition()),
             Self::SettleAtTill(settlement) => Some(settlement.till.partition()),
             Self::Invoice(request) => Some(request.document.order.partition()),
@@ -377,6 +383,7 @@ impl ExtendedCommand {
             | Self::MoveSubscriber(_)
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
+            | Self::MarkRefundsPaid(_)
             | Self::SettleAtTill(_)
             | Self::TradeAtTill(_)
             | Self::WithContact { .. }
@@ -435,6 +442,7 @@ impl ExtendedCommand {
             | Self::MoveSubscriber(_)
             | Self::RecordPayment(_)
             | Self::ReversePayment(_)
+            | Self::MarkRefundsPaid(_)
             | Self::SettleAtTill(_)
             | Self::TradeAtTill(_)
             | Self::WithContact { .. }

@@ -213,6 +213,10 @@ pub const SHARED_RECOVERY: Level = Level(21);
 /// From this feature level on, the discount on a package's ticket is measured against the current early-bird price.
 pub const PACKAGE_SAVINGS: Level = Level(22);
 
+/// From this feature level on, a till's sale on invoice has one debt if it includes a package. A recorded payment can be
+/// reversed after a subscriber has moved, and all refunds of a purchase can be marked as paid at once.
+pub const PACKAGE_INVOICES: Level = Level(22);
+
 /// From this feature level on, a performance can have its own [capacity and withheld tickets](crate::capacity).
 pub const OWN_CAPACITY: Level = Level(22);
 

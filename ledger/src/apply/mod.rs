@@ -598,6 +598,7 @@ impl LedgerEntry<'_> {
             ExtendedCommand::IssuePaymentLink(request) => self.issue_payment_link(request).map(from_base),
             ExtendedCommand::RecordPayment(payment) => self.record_dated_payment(payment),
             ExtendedCommand::ReversePayment(reversal) => self.reverse_payment(reversal),
+            ExtendedCommand::MarkRefundsPaid(payment) => self.mark_refunds_paid(payment).map(from_base),
             ExtendedCommand::TradeAtTill(request) => self.trade_at_till(request),
             ExtendedCommand::SettleAtTill(settlement) => self.settle_at_till(settlement).map(from_base),
             ExtendedCommand::CorrectAnswers(correction) => self.correct_answers(correction),

@@ -75,7 +75,10 @@ pub(super) fn find_violations(order: &Order, rows: Option<&impl OfficeRows>) -> 
     check(order.balance(PostingAccount::Sales) == -valid, "the sales are not the price of its live tickets");
     check(order.balance(PostingAccount::Fees) <= 0, "its fees are negative");
     check(order.balance(PostingAccount::Chargebacks) >= 0, "a remainder after a chargeback is not refunded");
-    let billed = account.map_or(valid, |account| account.open().gross()) + order.paid_for_members();
+    // A reversal also reopens the price of the tickets that a seat move has replaced.
+    let replaced = order.successors().iter().map(|later| later.credit);
+    let moved: i64 = if order.has_reversed_payment() { replaced.sum() } else { 0 };
+    let billed = account.map_or(valid, |account| account.open().gross()) + order.paid_for_members() + moved;
     check(
         (0..=billed).contains(&order.receivable()),
         "its receivable is negative or exceeds its valid tickets",

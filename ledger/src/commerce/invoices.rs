@@ -1,7 +1,8 @@
 //! The separate invoices of a basket that a till sold on invoice.
 //!
 //! Each order has its own receivable and payments, and a cancellation leaves the other invoices alone. Only the excess
-//! of a payment settles them. Earlier baskets and bank transfers have one debt, on their first order.
+//! of a payment settles them. A basket with a package has one debt, on its first order, like bank transfers and earlier
+//! baskets.
 
 use super::{OrderAccount, Payment, PurchaseState};
 use crate::money::PostingAccount;
@@ -24,6 +25,11 @@ impl Order {
         }
         let invoiced = std::iter::once(self).chain(members).filter(|order| order.total > 0);
         invoiced.map(|order| order.payment_of(order.total)).collect()
+    }
+
+    /// Like [`basket_payments`](Self::basket_payments), for a basket with a package. Returns `None` unless it is invoiced.
+    pub(crate) fn package_payments(&self, due: i64) -> Option<Vec<Payment>> {
+        (self.payment == PaymentStatus::Invoiced).then(|| vec![self.payment_of(due)])
     }
 
     /// Returns whether the excess of a payment for another invoice has settled the order's invoice.
@@ -86,8 +92,26 @@ impl PurchaseState {
         self.paid_for_checkout(order).max(0) + excess
     }
 
+    /// Returns the paid amount of the tickets that seat moves gave for those whose debt is on `payer`. It is 0 beside
+    /// separate invoices, whose debt cannot exceed their own lines.
+    pub(crate) fn paid_for_moved_seats(&self, payer: &Order) -> i64 {
+        if self.has_separate_invoices() {
+            return 0;
+        }
+        let is_covered = |moved: &Order| {
+            let chain = std::iter::successors(self.predecessor(moved), |later| self.predecessor(later));
+            let bought = chain.take(self.orders.len()).find(|earlier| !earlier.is_seat_move());
+            bought.is_some_and(|bought| bought.payer_id() == payer.id)
+        };
+        let accounts = self.orders.iter().zip(&self.purchase.accounts);
+        accounts
+            .filter(|(order, _account)| order.is_seat_move() && is_covered(order))
+            .map(|(_order, account)| account.paid())
+            .sum()
+    }
+
     /// Sums the paid amounts of the orders whose debt is on `payer`.
-    fn paid_for_checkout(&self, payer: &Order) -> i64 {
+    pub(super) fn paid_for_checkout(&self, payer: &Order) -> i64 {
         let accounts = self.orders.iter().zip(&self.purchase.accounts);
         accounts
             .filter(|(order, _account)| order.payer_id() == payer.id)

@@ -30,7 +30,7 @@ pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};
 pub use self::purchase::{Line, OrderAccount, Payment, Purchase};
 pub use self::refund_command::RefundCommand;
 pub use self::remaining_dates::{PurchaseCancellation, RemainingDate, RemainingRefund};
-pub use self::settlement::{PaymentReversal, TillSettlement};
+pub use self::settlement::{PaymentReversal, RefundsPayment, TillSettlement};
 pub use self::state::PurchaseState;
 pub(crate) use self::state::{read_account, read_other_orders, read_purchase};
 pub use self::statement::{

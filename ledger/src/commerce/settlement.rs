@@ -1,4 +1,5 @@
-//! The commands that reverse a recorded payment or settle a balance at a till, and their limits.
+//! The commands that reverse a recorded payment, record the payment of refunds or settle a balance at a till, and their
+//! limits.
 
 use marquee_schema::Stored;
 use serde::Deserialize;
@@ -18,6 +19,16 @@ use crate::rules::DisputeState;
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
 pub struct PaymentReversal {
+    pub(crate) order: OrderId,
+    pub(crate) amount: Option<i64>,
+    pub(crate) reason: String,
+    pub(crate) by: AccountId,
+}
+
+/// Arguments of [`ExtendedCommand::MarkRefundsPaid`](crate::ExtendedCommand::MarkRefundsPaid).
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 22, fields = 4)]
+pub struct RefundsPayment {
     pub(crate) order: OrderId,
     pub(crate) amount: Option<i64>,
     pub(crate) reason: String,
@@ -53,6 +64,15 @@ impl PaymentReversal {
     }
 }
 
+impl RefundsPayment {
+    /// `order` is any order of the purchase. `amount` is the sum that was paid, in minor units. If it is set, it must
+    /// equal the sum that is owed.
+    #[must_use]
+    pub const fn new(order: OrderId, amount: Option<i64>, reason: String, by: AccountId) -> Self {
+        Self { order, amount, reason, by }
+    }
+}
+
 impl TillSettlement {
     /// Creates a settlement whose receipt is neither signed nor printed.
     #[must_use]
@@ -70,7 +90,7 @@ impl TillSettlement {
 
 impl PurchaseState {
     /// Returns the bank payments that staff recorded for an invoice or transfer, except money that has since been paid
-    /// out or has paid for an exchange.
+    /// out or has paid for an exchange other than a seat move.
     pub(crate) fn reversible_payment(&self, order: &Order, steps: Steps) -> i64 {
         if self.purchase.account(order.id).is_none() || !order.is_on_invoice() {
             return 0;
@@ -79,7 +99,11 @@ impl PurchaseState {
             let OrderAction::InvoicePaid(amount) = remark.deed else { return None };
             (!matches!(remark.actor, Some(Actor::Clerk { .. }))).then_some(amount)
         });
-        let paid = steps.covered_by_payments(self, order);
+        // The receivable on `order` can exceed the lines that have not moved, so the sum comes before the lower limit.
+        let paid = match steps.paid_for_moved_seats(self, order) {
+            0 => steps.covered_by_payments(self, order),
+            moved => (self.paid_for_checkout(order) + moved).max(0),
+        };
         recorded.sum::<i64>().min(order.owed() + paid.min(self.funds(order))).max(0)
     }
 }
@@ -87,7 +111,14 @@ impl PurchaseState {
 impl Order {
     /// Returns the debts that a [`TillSettlement`] pays. A return pays those of a till's own sales.
     pub(crate) fn debts_for_till(&self) -> Vec<Debt> {
-        if self.payout() == Payout::BoxOffice || self.dispute_state() == DisputeState::Open {
+        if self.payout() == Payout::BoxOffice { Vec::new() } else { self.payable_debts() }
+    }
+
+    /// Returns the debts that can be paid together. That excludes those that the gateway or a bank may have paid, and
+    /// refunds that failed below feature level 9.
+    #[must_use]
+    pub fn payable_debts(&self) -> Vec<Debt> {
+        if self.dispute_state() == DisputeState::Open {
             return Vec::new();
         }
         let mut debts = self.debts();

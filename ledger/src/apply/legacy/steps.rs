@@ -180,6 +180,10 @@ steps! {
     below PACKAGE_SAVINGS {
         lower_to_tier(list: &PriceList<'_>, seats: &mut [PricedSeat], at_ms: u64) = ();
     }
+    below PACKAGE_INVOICES {
+        package_payments(first: &Order, due: i64) -> Option<Vec<Payment>> = None;
+        paid_for_moved_seats(state: &PurchaseState, payer: &Order) -> i64 = 0;
+    }
 }
 
 // Steps of the command handlers.

@@ -5,7 +5,7 @@ use crate::apply::after_sales::history::Cause;
 use crate::apply::commit::SeatRelease;
 use crate::apply::{ApplyError, CommandResult, LedgerEntry};
 use crate::command::Outcome;
-use crate::commerce::{OrderAccount, PurchaseChange, read_purchase};
+use crate::commerce::{OrderAccount, PurchaseChange, RefundsPayment, read_purchase};
 use crate::debts::{Debt, DebtAction, DebtSettlement};
 use crate::error::FatalError;
 use crate::history::{Actor, MAX_REMARKS, OrderAction};
@@ -63,6 +63,31 @@ impl LedgerEntry<'_> {
         };
         self.change_purchase(&mut order, change, cause)?;
         Ok(Outcome::Done)
+    }
+
+    pub(in crate::apply) fn mark_refunds_paid(&mut self, payment: &RefundsPayment) -> CommandResult {
+        let mut debts = Vec::new();
+        for payer in &self.load_purchase(&self.load_order(payment.order)?)?.orders {
+            for debt in payer.payable_debts() {
+                self.check_refunds_open(payer)?;
+                debts.push((payer.id, debt));
+            }
+        }
+        if debts.is_empty() {
+            return Err(Refusal::NoDebt.into());
+        }
+        let owed: i64 = debts.iter().map(|(_payer, debt)| debt.amount).sum();
+        if payment.amount.is_some_and(|amount| amount != owed) {
+            return Err(Refusal::AmountMismatch.into());
+        }
+        // All checks passed; no rejection past this point.
+        let cause = Cause { reason: &payment.reason, actor: Actor::Account(payment.by) };
+        for (id, debt) in &debts {
+            let mut payer = self.load_linked_order(*id)?;
+            self.change_purchase(&mut payer, PurchaseChange::RefundPaidOtherwise(debt.refund), &cause)
+                .map_err(|error| error.into_fatal(*id))?;
+        }
+        Ok(Outcome::Treated { count: debts.len() as u32 })
     }
 
     /// Returns whether a rollback may have lost a chargeback of the order, and the bank transfer that repaid it.

@@ -5,6 +5,7 @@
 
 pub(crate) mod added_dates;
 mod contacts;
+mod invoices;
 mod recovery;
 pub(crate) mod remaining_dates;
 mod renewals;

@@ -82,6 +82,7 @@ impl LedgerEntry<'_> {
         let renewing = sets.iter().find_map(|set| set.renewal.as_ref()).map(|renewal| renewal.buyer.clone());
         let subscriber = renewing.or(self.subscriber_of_added_date(&reserved_sets)?);
         let orders = self.draft_till_orders(&at, sale, drafts, &sets, subscriber.as_ref())?;
+        let has_package = !sets.is_empty() || !reserved_sets.is_empty();
         self.record_ordered_sets(reserved_sets, &orders)?;
         let parts = divide_payment(&orders, &split, &request.tender, totals);
         if totals.card > 0 {
@@ -91,7 +92,7 @@ impl LedgerEntry<'_> {
                 PendingCardPayment { receipt: at.receipt(last), order: orders[last].id, amount: totals.card };
             at.till.unpaid.push(due);
         }
-        self.book_till_orders(orders, &split, payments)?;
+        self.book_till_orders(orders, &split, payments, has_package)?;
         for (card, code) in parts.iter().zip(codes).filter_map(|(part, code)| part.issued.zip(code)) {
             self.assign_printed_code(card, &code)?;
         }
@@ -182,6 +183,7 @@ impl LedgerEntry<'_> {
         mut orders: Vec<Order>,
         split: &CardSplit,
         payments: Vec<TillPayment>,
+        has_package: bool,
     ) -> Result<(), FatalError> {
         if let ([order], []) = (orders.as_mut_slice(), split.parts.as_slice()) {
             order.add_till_payments(payments);
@@ -195,7 +197,8 @@ impl LedgerEntry<'_> {
         if split.rest == 0 {
             orders[0].payment = PaymentStatus::Free;
         }
-        let due = self.steps.basket_payments(&orders[0], &orders[1..], split.rest);
+        let joint = if has_package { self.steps.package_payments(&orders[0], split.rest) } else { None };
+        let due = joint.unwrap_or_else(|| self.steps.basket_payments(&orders[0], &orders[1..], split.rest));
         self.open_purchase(&mut orders, due)?;
         let covered: Vec<_> = orders.iter().map(|order| (order.id, order.performance)).collect();
         for (item, order) in covered.into_iter().enumerate() {
