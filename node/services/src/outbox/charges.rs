@@ -466,12 +466,14 @@ pub(super) const fn final_status(result: &PaymentResult) -> Option<FinalPaymentS
 fn card_outcome(result: &PaymentResult) -> Option<PaymentOutcome> {
     match result {
         PaymentResult::Captured { .. } => Some(PaymentOutcome::Paid),
-        PaymentResult::Declined { code, .. } => {
-            let is_untried = matches!(code.as_str(), "canceled" | "gateway_unreachable" | "gateway_unknown");
-            (!is_untried).then_some(PaymentOutcome::Declined)
-        }
+        PaymentResult::Declined { code, .. } => is_card_decline(code).then_some(PaymentOutcome::Declined),
         PaymentResult::Processing { .. } | PaymentResult::ActionRequired { .. } => None,
     }
+}
+
+/// Returns false for the code of a payment that was abandoned or never reached the gateway.
+pub(crate) fn is_card_decline(code: &str) -> bool {
+    !matches!(code, "canceled" | "gateway_unreachable" | "gateway_unknown")
 }
 
 /// Returns whether the order's idempotency key was already used for a different request.

@@ -86,6 +86,7 @@ use std::time::Duration;
 #[doc(hidden)]
 pub use crate::compat::outbox::*;
 use arc_swap::ArcSwap;
+pub(crate) use charges::is_card_decline;
 pub(crate) use comparison_job::compare_or_resume;
 pub use comparison_job::{ComparisonProgress, start_comparison};
 pub use gateway_jobs::run_gateway_jobs;

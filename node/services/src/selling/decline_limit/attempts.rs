@@ -8,6 +8,7 @@ use marquee_ledger::hold::CustomerKey;
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::{AccountId, HoldId, OrderId};
 
+use crate::outbox::is_card_decline;
 use crate::selling::unpaid_limit::ClientNetwork;
 
 /// The time for which an attempt counts.
@@ -203,9 +204,13 @@ impl PaymentAttempts {
             match read_payment(order)? {
                 Some(PaymentStatus::Pending) | None => attempt.state = State::InProgress,
                 Some(PaymentStatus::ActionRequired { .. }) => attempt.state = State::AwaitingBuyer,
-                Some(PaymentStatus::Declined { .. }) => attempt.state = State::Declined,
+                Some(PaymentStatus::Declined { code, .. }) if is_card_decline(&code) => {
+                    attempt.state = State::Declined;
+                }
                 Some(PaymentStatus::Captured { .. }) => attempt.state = State::Paid,
-                Some(PaymentStatus::Free | PaymentStatus::Invoiced) => uncharged.push(*number),
+                Some(PaymentStatus::Free | PaymentStatus::Invoiced | PaymentStatus::Declined { .. }) => {
+                    uncharged.push(*number);
+                }
             }
         }
         let is_paid =
@@ -241,6 +246,20 @@ mod tests {
         assert_eq!(fill(&mut attempts, &declined), (120, Verdict::Blocked(Duration::from_millis(WINDOW_MS))));
         attempts.admit(&[], WINDOW_MS, |_order| Ok(None)).unwrap();
         assert!(attempts.tallies.is_empty() && attempts.orders.is_empty());
+    }
+
+    #[test]
+    fn payments_that_tried_no_card_do_not_count() {
+        for code in ["canceled", "gateway_unreachable"] {
+            let mut attempts = PaymentAttempts::default();
+            let payment = PaymentStatus::Declined { code: code.to_owned(), message: String::new() };
+            for _attempt in 0..20 {
+                let verdict =
+                    attempts.admit(&[Payer::Hold(HoldId(1), 0)], 0, |_order| Ok(Some(payment.clone())));
+                let Ok(Verdict::Admitted(number)) = verdict else { panic!("{code}: {verdict:?}") };
+                attempts.set_order(number, OrderId(number.into()));
+            }
+        }
     }
 
     #[test]
