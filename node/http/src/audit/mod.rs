@@ -5,7 +5,9 @@
 
 mod delivery;
 mod recording;
+mod reports;
 pub mod search;
 
 pub use delivery::AuditQueue;
 pub(crate) use recording::{record_forwarded, record_request};
+pub(crate) use reports::{AuditReport, accept_report_request};

@@ -7,11 +7,12 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use futures_util::future::BoxFuture;
 use marquee_cluster::audit_notes::{self, AuditNotes};
 use marquee_cluster::queries::support::ConversationById;
 use marquee_cluster::replica::follow_leader;
 use marquee_cluster::trace;
-use marquee_ledger::{ConversationId, OrderId, RequestKey, TicketId};
+use marquee_ledger::{ConversationId, OrderId, TicketId};
 use marquee_services::access::is_allowed;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_state::accounts::{Claims, Role};
@@ -20,10 +21,10 @@ use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::partition::Partition;
 
 use super::delivery;
+use super::reports::{self, AuditReport, ReportRequested};
 use crate::extract::{Access, Caller, PageCaller};
 use crate::routing::{AccessRule, Auditing, Route, RouteFlag, decoded_id};
 use crate::web::cookies;
-use crate::web::dispatch::IDEMPOTENCY_KEY;
 use crate::{App, Problem, kinds};
 
 /// The longest wait for a conversation. Without it, an entry reaches only the platform's log.
@@ -59,17 +60,29 @@ pub(crate) async fn record_request(
     };
     let id = decoded_id(&parts.method, parts.uri.path()).into_owned();
     let granted = parts.extensions.get::<Access>().map(|access| access.0.organization);
-    let handled = audit_notes::collect(next.run(Request::from_parts(parts, body)));
-    AuditedRequest { app, route, action, by, id, granted }.run(handled).await
+    let is_reported = parts.extensions.get::<ReportRequested>().is_some() && app.is_confined_box_office();
+    let request = AuditedRequest { app: app.clone(), route, action, by, id, granted };
+    let handled = async move {
+        let (mut response, notes) = audit_notes::collect(next.run(Request::from_parts(parts, body))).await;
+        let created = request.created_id(&response);
+        if let Some(entry) = request.entry_from_notes(response.status(), created, notes).await {
+            if is_reported {
+                AuditReport::write(entry, response.headers_mut());
+            } else {
+                delivery::store(&request.app, entry).await;
+            }
+        }
+        response
+    };
+    run_to_completion(&app, route, Box::pin(handled)).await
 }
 
-/// Like [`record_request`], for a request that this node forwards to a confined box office, which may not write entries.
-/// The entry has no details, because only the box office knows them.
+/// Like [`record_request`], for a request that this node may forward to a confined box office, which cannot write
+/// entries. The caller and the action come from the request, and the rest from the box office's [`AuditReport`].
 pub(crate) async fn record_forwarded<F: Future<Output = Response> + Send + 'static>(
     app: &App,
     route: &'static Route,
-    venue: u32,
-    parts: Parts,
+    mut parts: Parts,
     forward: impl FnOnce(Parts) -> F,
 ) -> Response {
     let by = || token_claims(app, &parts.headers).filter(|by| may_be_recorded(route, by));
@@ -77,18 +90,32 @@ pub(crate) async fn record_forwarded<F: Future<Output = Response> + Send + 'stat
         return forward(parts).await;
     };
     let id = decoded_id(&parts.method, parts.uri.path()).into_owned();
-    let venue = app.replica.catalog_cache().read().venue_by_number(venue).map(|venue| venue.id);
-    let granted = Resource::from_id(&id)
-        .or(venue.map(Resource::Venue))
-        .filter(|resource| is_allowed(&app.replica, &by, Permission::View, *resource))
-        .and_then(|resource| resource.organization(&app.replica.catalog_cache().read()));
-    let key = parts.headers.get(IDEMPOTENCY_KEY).map(|key| {
-        let hash = blake3::hash(format!("{} {} {key:?}", by.account, parts.uri).as_bytes());
-        RequestKey { id: hash.as_bytes().first_chunk().copied().map_or(0, u128::from_be_bytes), body: 0 }
-    });
-    let response = forward(parts);
-    let handled = async move { (response.await, AuditNotes { key, ..AuditNotes::default() }) };
-    AuditedRequest { app: app.clone(), route, action, by, id, granted }.run(handled).await
+    let request = AuditedRequest { app: app.clone(), route, action, by, id, granted: None };
+    reports::request_report(&mut parts.headers);
+    let forwarded = forward(parts);
+    let handled = async move {
+        let mut response = forwarded.await;
+        if let Some(report) = response.extensions_mut().remove::<AuditReport>()
+            && let Some(entry) = request.entry_from_report(&response, report)
+        {
+            delivery::store(&request.app, entry).await;
+        }
+        response
+    };
+    run_to_completion(app, route, Box::pin(handled)).await
+}
+
+/// Gives a write its own task, so that a client cannot avoid the entry by disconnecting.
+async fn run_to_completion(app: &App, route: &Route, handled: BoxFuture<'static, Response>) -> Response {
+    if route.method.is_safe() {
+        return handled.await;
+    }
+    let handled = follow_leader::inherit(tokio::time::timeout(app.settings.limits.request_timeout, handled));
+    match tokio::spawn(trace::scope(trace::current(), handled)).await {
+        Ok(Ok(response)) => response,
+        Ok(Err(_elapsed)) => Problem::new(kinds::TIMED_OUT).into_response(),
+        Err(error) => Problem::unexpected(&error).into_response(),
+    }
 }
 
 fn may_be_recorded(route: &Route, by: &Claims) -> bool {
@@ -105,45 +132,56 @@ fn token_claims(app: &App, headers: &HeaderMap) -> Option<Claims> {
 }
 
 impl AuditedRequest {
-    async fn run(self, handled: impl Future<Output = (Response, AuditNotes)> + Send + 'static) -> Response {
-        let (is_read, timeout) = (self.route.method.is_safe(), self.app.settings.limits.request_timeout);
-        let run = Box::pin(async move {
-            let (response, notes) = handled.await;
-            self.record(response, notes).await
-        });
-        if is_read {
-            return run.await;
+    /// Returns the entry of a request that this node has handled, if it needs one.
+    async fn entry_from_notes(
+        &self,
+        status: StatusCode,
+        created: Option<String>,
+        notes: AuditNotes,
+    ) -> Option<AuditEntry> {
+        if !self.has_succeeded(status, &notes) {
+            return None;
         }
-        // A write has its own task, so that a client cannot avoid the entry by disconnecting.
-        let run = follow_leader::inherit(tokio::time::timeout(timeout, run));
-        match tokio::spawn(trace::scope(trace::current(), run)).await {
-            Ok(Ok(response)) => response,
-            Ok(Err(_elapsed)) => Problem::new(kinds::TIMED_OUT).into_response(),
-            Err(error) => Problem::unexpected(&error).into_response(),
-        }
+        let (capacity, organization) = self.attribution(&notes).await?;
+        let key = notes.key.filter(|_key| !self.route.method.is_safe());
+        let id = key.map_or_else(|| self.app.random(), |key| key.id ^ key.body);
+        let changed = notes.organization.filter(|_id| self.id.is_empty());
+        let target = created.or(changed.map(|id| id.to_string()));
+        Some(self.entry(id, capacity, organization, target, notes.details.join("; ")))
     }
 
-    async fn record(self, response: Response, notes: AuditNotes) -> Response {
-        if !self.has_succeeded(response.status(), &notes) {
-            return response;
+    /// The box office may be stolen, so it can neither choose the id nor name an organization that the caller is not in.
+    fn entry_from_report(&self, response: &Response, report: AuditReport) -> Option<AuditEntry> {
+        let AuditReport { id, organization, detail } = report;
+        let is_member = organization.is_some_and(|organization| {
+            is_allowed(&self.app.replica, &self.by, Permission::View, Resource::AnyVenueOf(organization))
+        });
+        let capacity = self.capacity(is_member)?;
+        let hash = blake3::hash(format!("{} {} {} {id}", self.by.account, self.action, self.id).as_bytes());
+        let id = u128::from_be_bytes(*hash.as_bytes().first_chunk()?);
+        Some(self.entry(id, capacity, organization, self.created_id(response), detail))
+    }
+
+    /// The default `target` is the id in the path.
+    fn entry(
+        &self,
+        id: u128,
+        capacity: Capacity,
+        organization: Option<OrganizationId>,
+        target: Option<String>,
+        detail: String,
+    ) -> AuditEntry {
+        AuditEntry {
+            id,
+            at_ms: self.app.now_ms(),
+            actor: self.by.account,
+            capacity,
+            organization,
+            action: self.action.to_owned(),
+            target: truncate(target.unwrap_or_else(|| self.id.clone())),
+            request_id: trace::current().map(|trace| trace.request_id().to_owned()).unwrap_or_default(),
+            detail: truncate(detail),
         }
-        let target = self.target(&response, &notes);
-        if let Some((capacity, organization)) = self.attribution(&notes).await {
-            let key = notes.key.filter(|_key| !self.route.method.is_safe());
-            let entry = AuditEntry {
-                id: key.map_or_else(|| self.app.random(), |key| key.id ^ key.body),
-                at_ms: self.app.now_ms(),
-                actor: self.by.account,
-                capacity,
-                organization,
-                action: self.action.to_owned(),
-                target: truncate(target),
-                request_id: trace::current().map(|trace| trace.request_id().to_owned()).unwrap_or_default(),
-                detail: truncate(notes.details.join("; ")),
-            };
-            delivery::store(&self.app, entry).await;
-        }
-        response
     }
 
     /// A form that returns a page without proposing a command is a preview.
@@ -158,17 +196,12 @@ impl AuditedRequest {
         status == StatusCode::SEE_OTHER || (status.is_success() && notes.has_command)
     }
 
-    /// Returns the id of the created object, or else the id in the path.
-    fn target(&self, response: &Response, notes: &AuditNotes) -> String {
+    fn created_id(&self, response: &Response) -> Option<String> {
         let location = response.headers().get(header::LOCATION).and_then(|value| value.to_str().ok());
-        let created = location
+        location
             .filter(|_url| self.id.is_empty() || response.status() == StatusCode::CREATED)
-            .and_then(|url| url.rsplit(['/', '?']).find(|id| Resource::from_id(id).is_some()));
-        match (created, notes.organization) {
-            (Some(id), _) => id.to_owned(),
-            (None, Some(organization)) if self.id.is_empty() => organization.to_string(),
-            (None, _) => self.id.clone(),
-        }
+            .and_then(|url| url.rsplit(['/', '?']).find(|id| Resource::from_id(id).is_some()))
+            .map(str::to_owned)
     }
 
     /// Returns the caller's capacity and the affected organization, or `None` if the caller acted as a customer.
@@ -190,6 +223,12 @@ impl AuditedRequest {
                 is_member = is_allowed(&app.replica, by, Permission::View, resource);
             }
         }
+        Some((self.capacity(is_member)?, organization))
+    }
+
+    /// Returns `None` if the route does not record such a caller.
+    fn capacity(&self, is_member: bool) -> Option<Capacity> {
+        let Self { app, route, by, .. } = self;
         let capacity = if by.roles.contains(Role::Operator) {
             Capacity::Operator
         } else if is_member && route.who != AccessRule::Support {
@@ -201,7 +240,7 @@ impl AuditedRequest {
             return None;
         };
         let is_recorded = capacity.is_platform_staff() || route.policy().auditing.includes_members();
-        is_recorded.then_some((capacity, organization))
+        is_recorded.then_some(capacity)
     }
 
     /// Returns the resource that the path names, if it is known. The outer `None` means that the path names an order

@@ -19,6 +19,7 @@ use marquee_state::partition::Partition;
 
 use super::bookings_cookie::{self, BOOKINGS_COOKIE, BOOKINGS_PATH, WithheldBookings};
 use super::{cookies, siblings};
+use crate::audit::AuditReport;
 use crate::problem::Problem;
 use crate::routing::{self, Route, RouteMatch};
 use crate::{App, kinds, routes};
@@ -116,6 +117,9 @@ impl<'r> ConfinedRelay<'r> {
 
     /// Returns the response with rebuilt headers, or an error if the route never sends such a response.
     pub(super) fn restrict(&self, mut response: Response) -> Response {
+        if let Some(report) = AuditReport::read(response.headers()) {
+            response.extensions_mut().insert(report);
+        }
         match self.rebuild_headers(response.status(), response.headers()) {
             Ok(headers) => {
                 *response.headers_mut() = headers;

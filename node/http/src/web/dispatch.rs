@@ -241,20 +241,36 @@ async fn route_to_leader(
         let local = Box::pin(redirect_reads::serve_locally(&front.app, servers, owner, parts.clone())).await;
         let response = match local {
             Some(response) => response,
-            None => forward_to_leader(front, servers, owner, parts, body).await,
+            None => forward_and_audit(front, servers, found, owner, parts, body).await,
         };
         return redirect_reads::delete_marker(&front.app, response);
     }
-    if front.app.is_remote_box_office(context.owning_group(owner, front.app.replica.id()))
-        && found.route.policy().auditing.action().is_some()
-    {
-        let (server, servers) = (front.clone(), Arc::clone(servers));
-        let forward =
-            move |parts| async move { forward_to_leader(&server, &servers, owner, parts, body).await };
-        return Box::pin(audit::record_forwarded(&front.app, found.route, owner.venue(), parts, forward))
-            .await;
+    forward_and_audit(front, servers, found, owner, parts, body).await
+}
+
+/// Like [`forward_to_leader`], and writes the audit log entry if a confined box office handles the request.
+async fn forward_and_audit(
+    front: &GroupServer,
+    servers: &Arc<GroupServers>,
+    found: RouteMatch<'_>,
+    owner: Partition,
+    parts: Parts,
+    body: Bytes,
+) -> Response {
+    let app = &front.app;
+    let context = app.replica.context();
+    // A venue can move to a box office while the request waits.
+    let may_reach_box_office = || {
+        app.is_remote_box_office(context.owning_group(owner, app.replica.id()))
+            || (owner.venue() != 0 && !context.views.current().offices().is_empty())
+    };
+    if found.route.policy().auditing.action().is_none() || !may_reach_box_office() {
+        return forward_to_leader(front, servers, owner, parts, body).await;
     }
-    forward_to_leader(front, servers, owner, parts, body).await
+    let server = front.clone();
+    let servers = Arc::clone(servers);
+    let forward = move |parts| async move { forward_to_leader(&server, &servers, owner, parts, body).await };
+    Box::pin(audit::record_forwarded(app, found.route, parts, forward)).await
 }
 
 /// Serves a page of an offline box office's venue from the local standby if possible, without waiting for the leader.

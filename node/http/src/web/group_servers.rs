@@ -372,6 +372,7 @@ fn decode_request(request: HttpRequest) -> Option<Request> {
         built.headers_mut().append(name, HeaderValue::from_maybe_shared(value).ok()?);
     }
     built.extensions_mut().insert(PeerIp(request.client));
+    crate::audit::accept_report_request(&mut built);
     Some(built)
 }
 

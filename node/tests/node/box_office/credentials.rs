@@ -56,15 +56,6 @@ pub(super) async fn new_clerk(creator: &OfficeClient, office: OfficeId, name: &s
     creator.with_key(&creator.anonymous().post(&format!("offices/{office}/shifts"), shift).await)
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_full_node_audits_the_changes_that_it_forwards_to_a_confined_box_office() {
-    let fair = crate::cluster::venue_takeover::BoxOfficeCluster::open_confined().await;
-    let (operator, office) = (operator_client(&fair.trio, 1), fair.on_sale.performance.office());
-    operator.add_clerk(office).await;
-    operator.poll_until("audit-log", "/items/0/target", json!(office.to_string())).await;
-    fair.trio.close().await;
-}
-
 #[tokio::test]
 async fn the_api_ends_sign_ins_and_the_page_also_ends_integrations() {
     let mut settings = Settings::default();

@@ -2,6 +2,7 @@
 
 mod account_deletion;
 mod assignments;
+mod back_office;
 mod baskets;
 mod branches;
 mod contacts;

@@ -1,0 +1,96 @@
+//! The back office of a venue that a confined box office owns.
+
+use http_body_util::Full;
+use marquee_ledger::{AccountId, OrganizationId};
+use marquee_node::accounts::Role;
+use marquee_state::accounts::{Roles, SessionId};
+use serde_json::{Value, json};
+
+use super::branches::operator_client;
+use super::packages::subscribe;
+use super::{OfficeClient, expect_str};
+use crate::cluster::venue_takeover::BoxOfficeCluster;
+use crate::fixtures::test_node::{build_request, send};
+use crate::web::pages::Browser;
+
+/// The owner of the cluster's venues.
+const HOST: AccountId = AccountId(1);
+const GUEST: AccountId = AccountId(2);
+
+/// Returns a seller's client for the first full node.
+fn seller(fair: &BoxOfficeCluster, account: AccountId) -> OfficeClient {
+    let app = fair.trio.town.app(1);
+    let roles = Roles::default().with(Role::Organizer);
+    let (token, _claims) = app.tokens.issue(account, SessionId::random(app.now_ms()), roles, app.now_ms());
+    OfficeClient { at: fair.trio.town.address(1), bearer: format!("Bearer {token}") }
+}
+
+fn browser(seller: &OfficeClient) -> Browser<'_> {
+    let mut browser = Browser::on_host(&seller.at, "localhost");
+    browser.cookies.insert("marquee_access".to_owned(), seller.bearer["Bearer ".len()..].to_owned());
+    browser
+}
+
+/// Returns the action and the detail of a seller's own entries, oldest first, once `last` is stored.
+async fn audit_log(seller: &OfficeClient, account: AccountId, last: &str) -> Vec<String> {
+    let path = format!("organizations/{}/audit-log", OrganizationId::from_owner(account));
+    seller.poll_until(&path, "/items/0/action", json!(last)).await;
+    let log = seller.get(&path).await;
+    let line = |entry: &Value| format!("{} {}", expect_str(&entry["action"]), expect_str(&entry["detail"]));
+    log["items"].as_array().unwrap().iter().rev().map(|entry| line(entry).trim().to_owned()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_sellers_audit_log_has_each_change_and_download_once() {
+    let fair = BoxOfficeCluster::open_confined().await;
+    let [host, guest] = [HOST, GUEST].map(|account| seller(&fair, account));
+    let operator = operator_client(&fair.trio, 1);
+    let hall = host.get(&format!("performances/{}", fair.on_sale.performance)).await["hall"]["id"].take();
+    let event = guest.post("events", json!({"title": "Hamlet", "kind": "theatre"})).await;
+    let mut dates = Vec::new();
+    for month in ["01", "02"] {
+        let performance = json!({
+            "event_id": event["id"], "hall_id": hall, "starts_at": format!("2099-{month}-01T19:30"), "currency": "USD",
+            "prices": [{"category": "best", "amount": 4_000}],
+        });
+        dates.push(operator.post("performances", performance).await["id"].take());
+    }
+    let mut series = json!({
+        "name": "Fridays", "performance_ids": dates,
+        "prices": [{"category": "best", "concession": "adult", "amount": 6_000}],
+    });
+    let booked = subscribe(&guest.anonymous(), &guest.post("packages", series.clone()).await).await;
+    series["renewal"] = json!({"until": "2098-12-01T00:00:00Z"});
+    let package = guest.post("packages", series).await;
+    let package = format!("packages/{}", expect_str(&package["id"]));
+
+    for query in ["dry_run=true", ""] {
+        let request = build_request("POST", &format!("/v1/{package}/subscriber-imports?{query}"))
+            .header("authorization", &guest.bearer);
+        let file = Full::from("name,row,seat\nBo,2,9\n");
+        let imported = send(guest.at, request.body(file).unwrap()).await;
+        assert_eq!(imported.status, 200, "{imported:?}");
+    }
+    let refunds = format!("bookings/{}/refunds", expect_str(&booked[0]["id"]));
+    for (amount, is_accepted) in [(1_000_000, false), (100, true), (100, true)] {
+        let refund = json!({"amount": amount, "reason": "Poor view"});
+        let response = guest.send_with_key(Some(&format!("refund-{amount}")), "POST", &refunds, refund).await;
+        assert_eq!(response.status.is_success(), is_accepted, "{response:?}");
+        assert!(!response.headers.contains_key("marquee-audit"));
+    }
+    assert_eq!(browser(&guest).get(&format!("/organizer/{package}/subscribers.csv")).await.status, 200);
+
+    let log = audit_log(&guest, GUEST, "packages.subscribers.export").await;
+    let expected = [
+        "packages.subscribers.import subscribers added: 1",
+        "bookings.refunds.create",
+        "packages.subscribers.export",
+    ];
+    assert_eq!(log[log.len() - 3..], expected, "{log:?}");
+    assert_eq!(log.iter().filter(|line| line.contains("import")).count(), 1, "{log:?}");
+
+    host.add_clerk(fair.on_sale.performance.office()).await;
+    let log = audit_log(&host, HOST, "offices.members.create").await;
+    assert_eq!(log.len(), 1, "the host does not learn what its guest does: {log:?}");
+    fair.trio.close().await;
+}
