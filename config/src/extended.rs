@@ -60,6 +60,8 @@ macro_rules! extended_settings {
 extended_settings! {
     /// The DNS resolver that checks sellers' host names. `None` means the system's.
     "node.dns_resolver" => dns_resolver: Option<SocketAddr> = None;
+    /// The directory of Fluent files that add languages or replace built-in texts. It is read at startup.
+    "node.languages" => languages: Option<PathBuf> = None;
     /// The load balancers whose connections must start with a PROXY protocol header.
     "http.proxy_protocol_from" => proxy_protocol_from: Vec<Network> = Vec::new();
     /// A city-level MMDB file, with which the DNS server locates clients outside the listed networks.
