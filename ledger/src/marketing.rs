@@ -6,6 +6,11 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
+use crate::ids::PerformanceId;
+
+/// Maximum number of former e-mail addresses that an order stores. The oldest is dropped.
+pub(crate) const MAX_ENDED_CONSENTS: usize = 20;
+
 /// An explicit grant or withdrawal of marketing consent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 11, fields = 2)]
@@ -14,6 +19,19 @@ pub struct MarketingChoice {
     pub is_granted: bool,
     /// Time of the choice, in Unix milliseconds. The ledger sets it when it places the order.
     pub at_ms: u64,
+}
+
+/// Records that an order's choice no longer applies to an e-mail address, so that mailing lists can drop it.
+#[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 22, fields = 3)]
+#[non_exhaustive]
+pub struct EndedConsent {
+    /// A copy from the order, for indexes that read this record alone.
+    pub performance: PerformanceId,
+    /// Unix milliseconds.
+    pub at_ms: u64,
+    /// The buyer's former e-mail address. Empty once the order has lost that buyer, because no erasure could find it.
+    pub email: String,
 }
 
 impl MarketingChoice {

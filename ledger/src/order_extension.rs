@@ -12,6 +12,7 @@ use crate::contact::ContactDetails;
 use crate::customers::identity::CustomerRows;
 use crate::error::FatalError;
 use crate::ids::{CustomerId, OrderId};
+use crate::marketing::EndedConsent;
 use crate::packages::{MovedSeats, PackageSale};
 use crate::read::Reader;
 
@@ -52,6 +53,10 @@ pub struct OrderExtension {
     #[stored(since = 22)]
     #[serde(default)]
     pub customer: Option<CustomerId>,
+    /// The times at which the order's marketing choice left an e-mail address, oldest first.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub ended_consents: Vec<EndedConsent>,
 }
 
 impl OrderExtension {
@@ -66,6 +71,7 @@ impl OrderExtension {
         moved_seats: None,
         attendees: Attendees::NONE,
         customer: None,
+        ended_consents: Vec::new(),
     };
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -84,6 +90,7 @@ impl OrderExtension {
             moved_seats: _,
             attendees: _,
             customer: _,
+            ended_consents: _,
         } = input;
         Self {
             taken_by: self.taken_by.or(taken_by),
@@ -105,12 +112,14 @@ impl OrderExtension {
             moved_seats: _,
             attendees: _,
             customer,
+            ended_consents,
         } = self;
         clear(card_message, true);
         clear(&mut contact.note.text, true);
         if erases_buyer {
             *contact = ContactDetails::default();
             *customer = None;
+            ended_consents.iter_mut().for_each(|ended| ended.email.clear());
         }
         if let Some(name) = taken_by {
             clear(name, false);
@@ -129,6 +138,7 @@ impl OrderExtension {
             moved_seats: _,
             attendees: _,
             customer,
+            ended_consents: _,
         } = self;
         Self { taken_by, package, contact, customer, ..Self::default() }
     }
@@ -146,6 +156,7 @@ impl OrderExtension {
             moved_seats,
             attendees: _,
             customer: _,
+            ended_consents: _,
         } = self;
         Self { taken_by, package, is_subscription_ended, moved_seats, ..Self::default() }
     }

@@ -213,7 +213,9 @@ impl SourceRow {
             Self::SalesTotals(performance, _) => Some((*performance, None)),
             Self::Campaign(row) => Some((row.performance, Some(row.event))),
             Self::OrderExtension(_, extension) => {
-                (!extension.attendees.is_empty()).then_some((extension.attendees.performance, None))
+                let named = (!extension.attendees.is_empty()).then_some(extension.attendees.performance);
+                let ended = extension.ended_consents.first().map(|ended| ended.performance);
+                named.or(ended).map(|performance| (performance, None))
             }
             Self::DoorRules { .. }
             | Self::LimitedCode { .. }

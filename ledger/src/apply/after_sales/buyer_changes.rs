@@ -71,7 +71,7 @@ impl LedgerEntry<'_> {
         order.secret = *secret;
         // Consent belongs to an e-mail address, so only a corrected name keeps it.
         if !order.buyer.email.eq_ignore_ascii_case(&buyer.email) {
-            order.choice.marketing = None;
+            self.remove_marketing_choice(&mut order)?;
             // A customer who adds an e-mail address stays the same person.
             if is_handed_over && (!order.buyer.email.is_empty() || order.buyer.name != buyer.name) {
                 self.clear_contact(order.id)?;

@@ -173,6 +173,9 @@ impl LedgerEntry<'_> {
             return Ok(());
         }
         let old = std::mem::replace(&mut order.buyer, buyer);
+        if !old.email.is_empty() && !is_same_text(&old.email, &order.buyer.email) {
+            self.record_ended_consent(&order, &old.email)?;
+        }
         // An erasure recognizes the sender of a transfer by name.
         for gift in order.tickets.iter_mut().filter_map(|ticket| ticket.gift.as_mut()) {
             if gift.from.name == old.name && gift.from.account.is_none_or(|from| Some(from) == old.account) {

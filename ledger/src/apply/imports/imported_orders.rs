@@ -372,7 +372,9 @@ impl LedgerEntry<'_> {
         }
         UNDONE_GATEWAY.clone_into(&mut order.choice.gateway);
         // A withdrawal of consent stays with its e-mail address, so that it overrides the next import.
-        order.choice.marketing.take_if(|choice| choice.is_granted);
+        if order.choice.marketing.is_some_and(|choice| choice.is_granted) {
+            self.remove_marketing_choice(&mut order)?;
+        }
         if order.choice.marketing.is_none() && order.buyer.account.is_none() {
             order.buyer = Buyer::default();
             self.note_erased(Erased::Buyer);

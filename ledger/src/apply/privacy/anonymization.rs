@@ -483,7 +483,7 @@ impl LedgerEntry<'_> {
             self.clear_customers(order)?;
         }
         order.buyer = anonymous_buyer();
-        order.choice.marketing = None;
+        self.remove_marketing_choice(order)?;
         order.details = None;
         self.clear_charge_email(order)
     }

@@ -3,9 +3,10 @@
 use crate::apply::after_sales::history::Cause;
 use crate::apply::{CommandResult, LedgerEntry};
 use crate::command::Outcome;
+use crate::error::FatalError;
 use crate::history::{Actor, OrderAction};
 use crate::ids::{AccountId, OrderId};
-use crate::marketing::MarketingChoice;
+use crate::marketing::{EndedConsent, MAX_ENDED_CONSENTS, MarketingChoice};
 use crate::order::Order;
 
 impl LedgerEntry<'_> {
@@ -30,5 +31,33 @@ impl LedgerEntry<'_> {
         if order.choice.marketing.replace(withdrawal).is_none_or(|previous| previous.is_granted) {
             self.add_remark(order, OrderAction::MarketingConsentWithdrawn, cause);
         }
+    }
+
+    /// Removes the choice of a buyer whom the order loses. The caller must save the order.
+    pub(in crate::apply) fn remove_marketing_choice(&mut self, order: &mut Order) -> Result<(), FatalError> {
+        self.record_ended_consent(order, "")?;
+        order.choice.marketing = None;
+        Ok(())
+    }
+
+    /// Records that the order's choice, if it has one, no longer applies to `email`. A withdrawal counts too, because a
+    /// mailing list may not have read it yet. An entry without an e-mail address replaces all others.
+    pub(in crate::apply) fn record_ended_consent(
+        &mut self,
+        order: &Order,
+        email: &str,
+    ) -> Result<(), FatalError> {
+        if !self.has_customers() || order.choice.marketing.is_none() {
+            return Ok(());
+        }
+        let email = email.to_lowercase();
+        let mut extension = self.load_extension(order.id)?;
+        let ended = &mut extension.ended_consents;
+        ended.retain(|earlier| !email.is_empty() && earlier.email != email);
+        if ended.len() >= MAX_ENDED_CONSENTS {
+            ended.remove(0);
+        }
+        ended.push(EndedConsent { performance: order.performance, at_ms: self.at.now_ms, email });
+        self.save_extension(order.id, &extension)
     }
 }

@@ -6,19 +6,23 @@
 //! |---|---|
 //! | [`View::Terms`] | term, 0, 0, e-mail address, 0, venue, currency |
 //! | [`View::Consents`] | 1 for a grant or 0 for a withdrawal, e-mail address, 0, inverted time of the choice, [`Recency`] |
+//! | [`View::Consents`] | 2, time of a withdrawal or [ended consent](marquee_ledger::marketing::EndedConsent), order |
 
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::OrderStatus;
-use marquee_ledger::{Currency, FatalError, Order};
+use marquee_ledger::order_extension::OrderExtension;
+use marquee_ledger::{Currency, FatalError, Order, OrderId};
 use marquee_search::fold::fold;
 
-use super::orders::{Recency, recency};
+use super::orders::{Recency, recency, split_recency};
 use super::terms::{ANY_VENUE, SUMS_MARKER, email_scopes, term};
 use crate::sales_index::entries::Entries;
 use crate::sales_index::{Direction, KeyRange, SalesIndex, Scope, View, bytes_at, currency_at};
 
 /// The length of a choice's key after its e-mail address.
 const CHOICE_TAIL_BYTES: usize = 1 + size_of::<u64>() + size_of::<Recency>();
+/// The first byte of the keys that sort withdrawals and ended consents by time.
+const ENDS_MARKER: u8 = 2;
 
 /// A customer's purchases in one currency.
 #[derive(Debug)]
@@ -81,8 +85,8 @@ impl SalesIndex {
             totals[position].add_amounts(amounts);
             for (is_granted, count) in [(true, grants), (false, withdrawals)] {
                 if count > 0 {
-                    marketing =
-                        MarketingChoice::latest(marketing, self.latest_choice(scope, email, is_granted)?);
+                    let latest = self.latest_choice(&[scope], email, is_granted)?;
+                    marketing = MarketingChoice::latest(marketing, latest.map(|(choice, _order)| choice));
                 }
             }
         }
@@ -113,20 +117,43 @@ impl SalesIndex {
         Ok(customers)
     }
 
-    fn latest_choice(
+    /// Returns the latest grant or the latest withdrawal of a lowercase e-mail address, with the order that stores it.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn latest_choice(
         &self,
-        scope: Scope,
+        scopes: &[Scope],
         email: &str,
         is_granted: bool,
-    ) -> Result<Option<MarketingChoice>, FatalError> {
+    ) -> Result<Option<(MarketingChoice, OrderId)>, FatalError> {
         let prefix = choice_prefix(email, is_granted);
         let mut rows =
-            self.scan(View::Consents, &[scope], &KeyRange::prefixed(&prefix), Direction::Ascending)?;
+            self.scan(View::Consents, scopes, &KeyRange::prefixed(&prefix), Direction::Ascending)?;
         let Some(row) = rows.next().transpose()? else { return Ok(None) };
-        Ok(Some(MarketingChoice {
-            is_granted,
-            at_ms: !u64::from_be_bytes(bytes_at(row.key(), prefix.len())?),
-        }))
+        let at_ms = !u64::from_be_bytes(bytes_at(row.key(), prefix.len())?);
+        let position: Recency = bytes_at(row.key(), prefix.len() + size_of::<u64>())?;
+        Ok(Some((MarketingChoice { is_granted, at_ms }, split_recency(&position).1)))
+    }
+
+    /// Returns the times and orders of up to `limit` withdrawals and ended consents that follow `after`, oldest first.
+    ///
+    /// # Errors
+    /// Fails on a storage error or a corrupt row.
+    pub fn consent_ends(
+        &self,
+        scopes: &[Scope],
+        after: (u64, OrderId),
+        limit: usize,
+    ) -> Result<Vec<(u64, OrderId)>, FatalError> {
+        let keys = KeyRange::prefixed(&[ENDS_MARKER]).above(&end_key(after.0, after.1));
+        let mut ends = Vec::new();
+        for row in self.scan(View::Consents, scopes, &keys, Direction::Ascending)?.take(limit) {
+            let row = row?;
+            let at_ms = u64::from_be_bytes(bytes_at(row.key(), 1)?);
+            ends.push((at_ms, OrderId(u128::from_be_bytes(bytes_at(row.key(), 1 + size_of::<u64>())?))));
+        }
+        Ok(ends)
     }
 }
 
@@ -156,7 +183,25 @@ pub(super) fn add_order(entries: &mut Entries, order: &Order, scope: Scope) {
     if let Some(MarketingChoice { is_granted, at_ms }) = choice {
         let (prefix, position) = (choice_prefix(&email, is_granted), recency(order.placed_at_ms, order.id));
         entries.post(View::Consents, scope, &[&prefix, &(!at_ms).to_be_bytes(), &position], Vec::new());
+        if !is_granted {
+            add_end(entries, at_ms, order.id, scope);
+        }
     }
+}
+
+pub(super) fn add_extension(entries: &mut Entries, order: OrderId, extension: &OrderExtension, scope: Scope) {
+    for ended in &extension.ended_consents {
+        add_end(entries, ended.at_ms, order, scope);
+    }
+}
+
+/// The row is a count, because an order and its extension can have the same key.
+fn add_end(entries: &mut Entries, at_ms: u64, order: OrderId, scope: Scope) {
+    entries.add(View::Consents, scope, &[&end_key(at_ms, order)], &[1]);
+}
+
+fn end_key(at_ms: u64, order: OrderId) -> Vec<u8> {
+    [&[ENDS_MARKER][..], &at_ms.to_be_bytes()[..], &order.0.to_be_bytes()[..]].concat()
 }
 
 fn purchase_amounts(order: &Order) -> [i64; 4] {

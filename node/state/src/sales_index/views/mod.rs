@@ -40,7 +40,7 @@ pub enum View {
     Holds = 12,
     /// Orders by the names and e-mail addresses in them, and the sums of each customer.
     Terms = 20,
-    /// Marketing choices by customer.
+    /// Marketing choices by customer, and ended consents by time.
     Consents = 30,
     /// Orders with an open dispute.
     Disputes = 35,
@@ -133,6 +133,7 @@ pub(super) fn entries(row: &SourceRow, counterpart: Option<&SourceRow>, sale: Op
             door_lists::add_extension(&mut entries, *order, extension);
             if let Some(sale) = sale {
                 terms::post_attendees(&mut entries, *order, &extension.attendees, sale.scope);
+                customers::add_extension(&mut entries, *order, extension, sale.scope);
             }
         }
         (SourceRow::Renewal(renewal), _) => names::post_renewal(&mut entries, renewal),
