@@ -8,13 +8,13 @@ use crate::commerce::Seller;
 use crate::contact::{ContactDetails, ContactInput};
 use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::ids::{CustomerId, EventId, OfficeId, OrderId, OrganizationId, PerformanceId};
+use crate::ids::{CustomerId, EventId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId};
 use crate::office::phone_orders::PaymentLink;
 use crate::office::rows::{OfficeRecord, group_scope};
 use crate::office::till::Reservation;
 use crate::order::{Buyer, Order};
 use crate::order_extension::OrderExtension;
-use crate::packages::{Package, Renewal};
+use crate::packages::{Package, Renewal, Subscriber};
 
 /// The person whom an order, renewal or reservation names.
 #[derive(Debug, Clone)]
@@ -61,17 +61,28 @@ pub(crate) trait CustomerRows {
             return self.find_customer(id);
         }
         let Buyer { email, name, .. } = &person.buyer;
-        if email.is_empty() {
-            return Ok(None);
-        }
-        let oldest = |name: Option<&str>| -> Result<Option<Customer>, FatalError> {
-            let found = self.customers_at(person.record.partition(), email, name)?;
-            Ok(found.into_iter().find(|customer| Some(customer.seller) == person.seller))
-        };
-        match oldest(Some(name))? {
+        let oldest = |name| self.oldest_customer(person.record.partition(), person.seller, email, name);
+        match oldest(Some(name.as_str()))? {
             None if rule == Match::Email && person.copy.is_blank() => oldest(None),
             named => Ok(named),
         }
+    }
+
+    /// Returns the seller's oldest customer with an e-mail address, and with the name if one is given.
+    fn oldest_customer(
+        &self,
+        venue: u32,
+        seller: Option<OrganizationId>,
+        email: &str,
+        name: Option<&str>,
+    ) -> Result<Option<Customer>, FatalError> {
+        if email.is_empty() {
+            return Ok(None);
+        }
+        Ok(self
+            .customers_at(venue, email, name)?
+            .into_iter()
+            .find(|customer| Some(customer.seller) == seller))
     }
 
     /// Returns a customer, or the one that it was merged into.
@@ -109,6 +120,28 @@ pub(crate) trait CustomerRows {
         }
         found.sort_by_key(|customer| customer.id);
         Ok(found)
+    }
+
+    /// Returns whether the subscriber has a renewal for these seats whose id derives from an earlier name or e-mail address.
+    fn is_imported_under_other_id(
+        &self,
+        package: PackageId,
+        subscriber: &Subscriber,
+    ) -> Result<bool, FatalError> {
+        let Buyer { email, name, .. } = &subscriber.buyer;
+        for customer in self.customers_at(package.partition(), email, Some(name))? {
+            for record in self.links_of(customer.id)? {
+                if let CustomerRecord::Renewal(of, id) = record
+                    && of == package
+                    && let Some(renewal) = self.office_row::<Renewal>(package.0, id.0)?
+                    && Subscriber::new(subscriber.buyer.clone(), renewal.seats).renewal_id(package)
+                        == subscriber.renewal_id(package)
+                {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the records that store a customer's id, in ascending order. An order may still wait for a till's terminal.

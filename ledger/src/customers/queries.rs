@@ -7,12 +7,12 @@ use super::rows::{CustomerLink, FormerCustomer};
 use super::{Customer, CustomerChange, RecordPerson};
 use crate::contact_records::CustomerRecord;
 use crate::error::FatalError;
-use crate::ids::{CustomerId, EventId, HoldId, OfficeId, OrderId, PerformanceId};
+use crate::ids::{CustomerId, EventId, HoldId, OfficeId, OrderId, OrganizationId, PackageId, PerformanceId};
 use crate::office::rows::{OfficeRecord, OfficeRows};
 use crate::office::till::Reservation;
 use crate::order::{Buyer, Order};
 use crate::order_rows::OrderRows;
-use crate::packages::Renewal;
+use crate::packages::{Renewal, Subscriber};
 use crate::read::Reader;
 use crate::tables;
 use crate::unmerged::UnmergedRecord;
@@ -62,6 +62,26 @@ impl Reader<'_> {
     /// Anybody can order under another person's e-mail address, so only staff may see the result.
     pub fn customer_of(&self, person: &RecordPerson) -> Result<Option<Customer>, FatalError> {
         self.identify(person, Match::Email)
+    }
+
+    /// Returns the seller's customer who would get the details that are entered or imported for a buyer.
+    pub fn customer_for_details(
+        &self,
+        venue: u32,
+        seller: OrganizationId,
+        buyer: &Buyer,
+    ) -> Result<Option<Customer>, FatalError> {
+        self.oldest_customer(venue, Some(seller), &buyer.email, Some(&buyer.name))
+    }
+
+    /// Returns whether an import would skip the subscriber, who already has a renewal for these seats.
+    pub fn is_subscriber_imported(
+        &self,
+        package: PackageId,
+        subscriber: &Subscriber,
+    ) -> Result<bool, FatalError> {
+        let renewal = self.office_row::<Renewal>(package.0, subscriber.renewal_id(package).0)?;
+        Ok(renewal.is_some() || self.is_imported_under_other_id(package, subscriber)?)
     }
 
     /// Returns the records that store the customer's id, in ascending order. Only the sales index finds the others.

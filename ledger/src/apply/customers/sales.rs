@@ -6,11 +6,11 @@ use crate::contact_records::CustomerRecord;
 use crate::customers::identity::{CustomerRows, Match};
 use crate::customers::{Customer, CustomerRefusal, RecordPerson};
 use crate::error::FatalError;
-use crate::ids::{CustomerId, OrderId, OrganizationId, PackageId, PerformanceId};
+use crate::ids::{CustomerId, OrderId, OrganizationId, PerformanceId};
 use crate::imported_orders::{ImportKey, ImportedOrder};
 use crate::office::till_basket::{BasketItem, BasketSale};
 use crate::order::Buyer;
-use crate::packages::{Renewal, Subscriber};
+use crate::packages::Renewal;
 
 /// The customer as a clerk has entered them for the new records of one sale.
 pub(in crate::apply) struct CustomerEntry<'e> {
@@ -217,28 +217,6 @@ impl LedgerEntry<'_> {
         let record = CustomerRecord::Renewal(renewal.package, renewal.id);
         let id = self.find_or_create_customer(&new_person(record, seller, &renewal.buyer), seller)?;
         self.set_link(record, Some(id))
-    }
-
-    /// Returns whether the subscriber has a renewal for these seats whose id derives from an earlier name or e-mail address.
-    pub(in crate::apply) fn is_imported_under_other_id(
-        &self,
-        package: PackageId,
-        subscriber: &Subscriber,
-    ) -> Result<bool, FatalError> {
-        let Buyer { email, name, .. } = &subscriber.buyer;
-        for customer in self.customers_at(package.partition(), email, Some(name))? {
-            for record in self.links_of(customer.id)? {
-                if let CustomerRecord::Renewal(of, id) = record
-                    && of == package
-                    && let Some(renewal) = self.office_row::<Renewal>(package.0, id.0)?
-                    && Subscriber::new(subscriber.buyer.clone(), renewal.seats).renewal_id(package)
-                        == subscriber.renewal_id(package)
-                {
-                    return Ok(true);
-                }
-            }
-        }
-        Ok(false)
     }
 
     /// Returns whether a record without an id would be shown under a person who only shares its e-mail address.
