@@ -217,6 +217,10 @@ pub const PACKAGE_SAVINGS: Level = Level(22);
 /// reversed after a subscriber has moved, and all refunds of a purchase can be marked as paid at once.
 pub const PACKAGE_INVOICES: Level = Level(22);
 
+/// From this feature level on, an exchange leaves a donation with its order, and documents identify it. The sales totals
+/// count a fee or donation that outlives its order's tickets with the tickets that remain.
+pub const DONATIONS: Level = Level(22);
+
 /// From this feature level on, a performance can have its own [capacity and withheld tickets](crate::capacity).
 pub const OWN_CAPACITY: Level = Level(22);
 

@@ -105,7 +105,8 @@ pub struct MoneyTotals {
     pub net: i64,
     /// Paid and owed refunds, chargebacks, and reductions of unpaid invoices.
     pub refunded: i64,
-    /// The amount that would be refunded if the seller cancelled every valid ticket.
+    /// The amount that would be refunded if the seller cancelled every valid ticket of the purchases, at all their
+    /// performances. For single performances, see [`preview_performance_refunds`](crate::read::Reader::preview_performance_refunds).
     pub at_stake: i64,
 }
 
@@ -292,6 +293,10 @@ impl CurrencySales {
         self.sums.at_stake += sign * sales.sums.at_stake;
         for (at_ms, change) in &sales.changes {
             update_map_entry(&mut self.days, clock.day(*at_ms), |day| day.tally(*change, sign));
+        }
+        for (at_ms, amount) in &sales.carried {
+            self.sums.net += sign * amount;
+            update_map_entry(&mut self.days, clock.day(*at_ms), |day| day.sold += sign * amount);
         }
         // Disputed or charged-back tickets do not grant entry, so leave them out.
         if order.is_blocked() {

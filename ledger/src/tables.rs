@@ -206,6 +206,10 @@ pub(crate) struct CancellationProgress {
     pub(crate) through: OrderId,
     /// Number of the outbox task, until all orders are processed.
     pub(crate) task: Option<u64>,
+    /// Time of the cancellation, in Unix milliseconds.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub(crate) at_ms: Option<u64>,
 }
 
 /// Sequence number and seat counts of a performance.

@@ -9,6 +9,7 @@
 
 mod chart;
 mod figures;
+mod items;
 pub(crate) mod periods;
 mod position;
 mod queries;
@@ -19,6 +20,7 @@ use serde::Deserialize;
 
 pub use self::chart::{Account, AccountLine, Method};
 pub use self::figures::Figure;
+pub use self::items::{DonationChange, TicketRevenue};
 pub use self::periods::SellerClosing;
 pub(crate) use self::position::difference;
 pub use self::queries::JournalSelection;

@@ -85,6 +85,11 @@ impl Reader<'_> {
         Ok(self.performance_record(id)?.and_then(|record| record.terms.start_ms()))
     }
 
+    /// Returns the time of a performance's cancellation in Unix milliseconds. One from below feature level 22 has none.
+    pub fn performance_canceled_at_ms(&self, id: PerformanceId) -> Result<Option<u64>, FatalError> {
+        Ok(self.performance_record(id)?.and_then(|record| record.called_off.as_ref()?.at_ms))
+    }
+
     /// Collects the start times for a closing. It reads the whole period, so that applying the command need not.
     pub fn prepare_closing(
         &self,

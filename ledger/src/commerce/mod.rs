@@ -11,6 +11,7 @@ mod imported_tax;
 mod invoices;
 mod owed_refunds;
 mod payments;
+mod performance_refunds;
 mod plan;
 mod purchase;
 mod refund_command;

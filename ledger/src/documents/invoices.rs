@@ -30,6 +30,10 @@ pub struct InvoiceRequest {
     pub has_legal_name: bool,
     /// Whether the venue is in a member state of the EU.
     pub is_in_eu: bool,
+    /// The seller's text for a donation at the order's performance. May be empty.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub donation_note: String,
 }
 
 /// The reason for an [`InvoiceRequest`].
@@ -104,13 +108,21 @@ pub struct DocumentDetails {
     #[stored(since = 21)]
     #[serde(default)]
     pub payer: Option<OrderId>,
+    /// The [position](super::DocumentLine::position) of the order's donation.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub donation_position: Option<u32>,
+    /// The seller's text beside the donation. May be empty.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub donation_note: String,
 }
 
 impl InvoiceRequest {
     /// Creates a request for a seller with a legal name, outside the EU.
     #[must_use]
     pub const fn new(mode: IssueMode, document: DocumentRequest, settings: InvoiceSettings) -> Self {
-        Self { mode, document, settings, has_legal_name: true, is_in_eu: false }
+        Self { mode, document, settings, has_legal_name: true, is_in_eu: false, donation_note: String::new() }
     }
 
     pub(crate) fn fallback(&self) -> Option<Command> {
@@ -119,10 +131,17 @@ impl InvoiceRequest {
     }
 
     /// Returns the seller's wording for a document of `order`.
-    pub(crate) fn details(&self, order: &Order) -> DocumentDetails {
+    pub(crate) fn details(&self, order: &Order, level: Level) -> DocumentDetails {
         let mut taxes = self.settings.taxes.clone();
         taxes.retain(|tax| tax.rate.is_none() || order.lines().iter().any(|line| line.tax_rate == tax.rate));
-        DocumentDetails { taxes, note: self.settings.note.clone(), ..DocumentDetails::default() }
+        let mut details =
+            DocumentDetails { taxes, note: self.settings.note.clone(), ..DocumentDetails::default() };
+        let donation = (0..).zip(order.lines()).find(|(_position, line)| line.kind == LineKind::Donation);
+        if let Some((position, _line)) = donation.filter(|_donation| level >= levels::DONATIONS) {
+            details.donation_position = Some(position);
+            details.donation_note.clone_from(&self.donation_note);
+        }
+        details
     }
 
     /// Checks the content that people must enter. The ledger supplies the rest.

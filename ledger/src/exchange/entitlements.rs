@@ -15,7 +15,7 @@ use crate::terms::Terms;
 
 pub(super) struct Entitlements {
     pub(super) tickets: Vec<OldTicket>,
-    /// The order fees, add-ons and donation that move to the new order, at their open amounts.
+    /// The order fees and add-ons that move to the new order, at their open amounts.
     pub(super) extras: Vec<OrderLine>,
     /// The add-ons that end instead, because the new performance does not offer them.
     pub(super) ended_add_ons: Vec<OrderLine>,
@@ -74,7 +74,8 @@ impl Entitlements {
         let missing = || FatalError::contradiction(format!("the purchase of {} lacks its lines", order.id));
         let account = state.purchase.account(order.id).ok_or_else(missing)?;
         let position = state.orders.iter().position(|other| other.id == order.id).ok_or_else(missing)?;
-        let reversed = source.steps.exchanged_lines(state, position, &indices, target.performance);
+        let mut reversed = source.steps.exchanged_lines(state, position, &indices, target.performance);
+        source.steps.leave_donation(state, &mut reversed, target.quoted);
         let open_lines = |ticket: Option<u8>| -> Vec<OrderLine> {
             let own = reversed.iter().filter(|id| state.line(**id).ticket == ticket);
             own.map(|id| open_line(state.orders[id.0].lines().get(id.1), state.line(*id))).collect()

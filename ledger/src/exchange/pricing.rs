@@ -4,8 +4,8 @@
 //! 2. An equal seat keeps its ticket's lines. The others are priced as a basket of their own, with their tickets' code,
 //!    reductions and nonrefundable fees.
 //! 3. A group that forbids partial returns is priced again as a whole. Its buyer can only reseat a part of it.
-//! 4. A purchase pays its order fees once. If the old order loses its last ticket, its extras move to the new one.
-//!    An add-on that the new performance does not offer ends as in a cancellation.
+//! 4. A purchase pays its order fees once. If the old order loses its last ticket, its fees and add-ons move to the new
+//!    one, but its donation stays. An add-on that the new performance does not offer ends as in a cancellation.
 //! 5. The open amount of the old lines pays for the new ones. The seller refunds any surplus. A buyer gets only so
 //!    much of it that canceling the new tickets leaves the seller what canceling the old ones would have.
 //!

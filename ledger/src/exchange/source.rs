@@ -16,7 +16,7 @@ use crate::ids::{OrderId, PerformanceId};
 use crate::levels;
 use crate::office::rows::OfficeRows;
 use crate::order::Order;
-use crate::pricing::{Pricing, PricingRefusal, QuantityLimits, SaleKind};
+use crate::pricing::{OrderLine, Pricing, PricingRefusal, QuantityLimits, SaleKind};
 use crate::refusal::Refusal;
 use crate::stock::Replaced;
 use crate::terms::Terms;
@@ -38,6 +38,8 @@ pub(crate) struct ExchangeSource {
 pub(crate) struct ExchangeTarget<'t> {
     pub(crate) performance: PerformanceId,
     pub(crate) terms: &'t Terms,
+    /// The new order's lines, or none if the exchange has yet to be priced.
+    pub(crate) quoted: &'t [OrderLine],
 }
 
 /// The circumstances of an exchange that affect its price.

@@ -282,7 +282,7 @@ impl Reader<'_> {
         // The cast is safe: an order has at most 200 tickets. Only the index affects the amounts.
         let describe = |index: &usize| ReplacedTicket { index: *index as u8, serial: 0, is_used: false };
         let (tickets, rows) = (tickets.iter().map(describe).collect(), self.open_office_table()?);
-        let target = ExchangeTarget { performance: query.performance, terms: &new.terms };
+        let target = ExchangeTarget { performance: query.performance, terms: &new.terms, quoted: &[] };
         let source =
             ExchangeSource::read(level, order, tickets, old.terms, target, rows, |id| self.linked_order(id))?;
         let available = &source.replaced().available(rows, query.performance)?;

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use super::{Day, DaySales, MoneyTotals, SalesTotals, UtcOffsets, update_map_entry};
 use crate::campaigns::CampaignSales;
-use crate::commerce::OrderAccount;
+use crate::commerce::{Item, Line, OrderAccount, Purchase};
 use crate::error::FatalError;
 use crate::ids::OrderId;
 use crate::money::PostingAccount;
@@ -30,6 +30,10 @@ pub(crate) struct OrderSales {
     pub(super) changes: BTreeMap<u64, DaySales>,
     /// The part of the refunded amount that the rules below feature level 15 counted on no day.
     undated_refunds: i64,
+    /// The changes to the order's [carried extras](Purchase::carried_extras), by time in Unix milliseconds.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub(super) carried: BTreeMap<u64, i64>,
 }
 
 impl OrderSales {
@@ -79,6 +83,11 @@ impl OrderSales {
         self.sums.at_stake = if order.status == OrderStatus::Booked { at_stake } else { 0 };
     }
 
+    pub(crate) fn set_carried(&mut self, amount: i64, now_ms: u64) {
+        let change = amount - self.carried.values().sum::<i64>();
+        update_map_entry(&mut self.carried, now_ms, |known| *known += change);
+    }
+
     /// Returns the refund for each order with sold lines, if the seller cancels the whole purchase. An unpaid amount
     /// lowers the refund of its own order first, and then those of the others.
     pub(crate) fn amounts_at_stake(accounts: &[OrderAccount]) -> BTreeMap<OrderId, i64> {
@@ -125,6 +134,34 @@ impl OrderSales {
 
     fn add_change(&mut self, at_ms: u64, change: DaySales) {
         update_map_entry(&mut self.changes, at_ms, |known| known.tally(change, 1));
+    }
+}
+
+impl Purchase {
+    /// Returns the revenue that each order with sold lines gains or loses in the sales totals. The amounts sum to zero.
+    ///
+    /// An order fee or donation can outlive the tickets of its order. It then counts for the oldest order that still has
+    /// a ticket, so that a canceled performance does not keep it. The journal leaves it with its own order.
+    pub(crate) fn carried_extras(&self) -> Vec<(OrderId, i64)> {
+        let is_sold_ticket = |line: &Line| line.is_sold && line.item == Item::Ticket;
+        let mut amounts: Vec<(OrderId, i64)> = Vec::new();
+        let mut heir = None;
+        for account in self.accounts.iter().filter(|account| account.lines.iter().any(|line| line.is_sold)) {
+            let mut outliving = 0;
+            if account.lines.iter().any(is_sold_ticket) {
+                heir = heir.or(Some(amounts.len()));
+            } else if account.lines.iter().any(|line| line.item == Item::Ticket) {
+                let extras = account
+                    .lines
+                    .iter()
+                    .filter(|line| line.is_sold && matches!(line.item, Item::OrderFee | Item::Donation));
+                outliving = extras.map(|line| line.open().gross()).sum();
+            }
+            amounts.push((account.order, -outliving));
+        }
+        let Some(heir) = heir else { return Vec::new() };
+        amounts[heir].1 = -amounts.iter().map(|(_order, amount)| amount).sum::<i64>();
+        amounts
     }
 }
 

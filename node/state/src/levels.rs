@@ -32,7 +32,7 @@
 //! | 19 | 21 | Deleting a moved venue reads a bounded number of rows per log entry. A till's closing does not count adopted cash again. |
 //! | 20 | 22 | Price lists can follow the program day. Orders have an extension record. Refunds name lines, and recorded payments can be reversed. A returning box office is merged. |
 //! | 21 | 23 | All remaining dates of a purchase can be refunded at once. Each invoice has its own receivable, and a percentage fee stays with its performance. Events have a note for visitors. Takeovers and restores share one check of seats. |
-//! | 22 | 24 | A package's discount is measured against early-bird prices. A package on invoice has one debt, and a purchase's refunds can be marked as paid at once. A performance can have its own capacity and withheld tickets. Customers have one record. Tickets can have names, and events can forbid transfers. Free orders can be canceled until the start. Venues can be assigned to box offices, and have their own request secrets. A cutover drops the charges and refunds whose order did not arrive. |
+//! | 22 | 24 | A package's discount is measured against early-bird prices. A package on invoice has one debt, and a purchase's refunds can be marked as paid at once. A performance can have its own capacity and withheld tickets. Customers have one record. Tickets can have names, and events can forbid transfers. Free orders can be canceled until the start. A donation stays with its order, and has a note. Venues can be assigned to box offices, and have their own request secrets. A cutover drops the charges and refunds whose order did not arrive. |
 //!
 //! # Changing a stored type or a rule
 //!

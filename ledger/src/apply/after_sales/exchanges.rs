@@ -27,7 +27,7 @@ use crate::office::rows::OfficeRows;
 use crate::office::till::{DoorNote, Till};
 use crate::order::{BANK_TRANSFER_GATEWAY, Order, OrderStatus};
 use crate::placement::OrderPlacement;
-use crate::pricing::{Pricing, PricingRefusal, SaleKind};
+use crate::pricing::{OrderLine, Pricing, PricingRefusal, SaleKind};
 use crate::refusal::Refusal;
 use crate::rules::{Action, Party, Prohibition};
 use crate::terms::PerformanceStatus;
@@ -156,6 +156,18 @@ impl LedgerEntry<'_> {
         party: Party,
         performance: PerformanceId,
     ) -> Result<ExchangeSource, ApplyError> {
+        self.check_quoted_exchange(order, tickets, party, performance, &[])
+    }
+
+    /// Like [`check_exchange`](Self::check_exchange), for an exchange whose new order has the `quoted` lines.
+    fn check_quoted_exchange(
+        &mut self,
+        order: Order,
+        tickets: &[TicketId],
+        party: Party,
+        performance: PerformanceId,
+        quoted: &[OrderLine],
+    ) -> Result<ExchangeSource, ApplyError> {
         if order.status != OrderStatus::Booked {
             return Err(Refusal::NotBooked.into());
         }
@@ -192,7 +204,7 @@ impl LedgerEntry<'_> {
         }
         let terms = offer.terms.clone();
         let new_terms = self.inventory(performance)?.offer.terms.clone();
-        let target = ExchangeTarget { performance, terms: &new_terms };
+        let target = ExchangeTarget { performance, terms: &new_terms, quoted };
         let (rows, load) = (Some(&*self.tables.offices), |id| self.load_linked_order(id));
         Ok(ExchangeSource::read(self.level, order, tickets, terms, target, rows, load)?)
     }
@@ -308,7 +320,9 @@ impl LedgerEntry<'_> {
             return Err(ExchangeRefusal::TicketsChanged.into());
         }
         let ids: Vec<TicketId> = replacement.tickets.iter().map(|old| order.id.ticket(old.index)).collect();
-        let source = self.check_exchange(order, &ids, party_of(&replacement.by), performance)?;
+        let lines = quoted.map(|pricing| pricing.lines.as_slice()).unwrap_or_default();
+        let source =
+            self.check_quoted_exchange(order, &ids, party_of(&replacement.by), performance, lines)?;
         if !source.is_unchanged_since(replacement) || !self.steps.moves_same_extras(&source, quoted) {
             return Err(ExchangeRefusal::TicketsChanged.into());
         }

@@ -153,7 +153,12 @@ impl LedgerEntry<'_> {
             // The buyer has paid, and never gave a billing address.
             (document.kind, document.recipient) = (DocumentKind::Receipt, String::new());
         }
-        self.store_first_document(order, &request.document, document, Some(request.details(order)))?;
+        self.store_first_document(
+            order,
+            &request.document,
+            document,
+            Some(request.details(order, self.level)),
+        )?;
         Ok(Vec::new())
     }
 
@@ -172,15 +177,17 @@ impl LedgerEntry<'_> {
             // A correction does not extend the payment period.
             document.payment.due_at_ms = current.payment.due_at_ms.or(document.payment.due_at_ms);
         }
-        let (details, is_reissue) = (request.details(order), request.mode == IssueMode::Reissue);
+        let (details, is_reissue) = (request.details(order, self.level), request.mode == IssueMode::Reissue);
         let heading =
             DocumentHeading { utc_offset_s: current.heading.utc_offset_s, ..document.heading.clone() };
         let is_outdated = heading != current.heading
             || document.supplied_at_ms != current.supplied_at_ms
             || document.payment != current.payment
-            || self
-                .details_of(current.number)?
-                .is_none_or(|old| old.taxes != details.taxes || old.note != details.note);
+            || self.details_of(current.number)?.is_none_or(|old| {
+                old.taxes != details.taxes
+                    || old.note != details.note
+                    || old.donation_note != details.donation_note
+            });
         let is_changed = if is_reissue && document.recipient == current.recipient {
             // An unchanged recipient stays hidden from the order's new buyer.
             document.names_former_buyer = current.names_former_buyer;

@@ -3,6 +3,7 @@
 //! Counting starts when a command [creates](LedgerEntry::backfill_sales_totals) the performance's totals. Existing
 //! orders are then added in batches. The totals ignore an order until the backfill has reached it.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 
 use redb::ReadableTable;
@@ -133,10 +134,14 @@ impl LedgerEntry<'_> {
         let counted = stored.clone().or_else(|| before.as_ref().map(OrderSales::derive)).unwrap_or_default();
         let mut sales = if order.is_undone_import() { OrderSales::default() } else { counted.clone() };
         let at_ms = if before.is_none() && order.is_imported() { order.placed_at_ms } else { self.at.now_ms };
-        let accounts = read_purchase(&*self.tables.offices, order)?
-            .map_or_else(|| vec![OrderAccount::from_order(order)], |purchase| purchase.accounts);
+        let purchase = read_purchase(&*self.tables.offices, order)?;
+        let mut carried: BTreeMap<OrderId, i64> =
+            purchase.iter().flat_map(|purchase| self.steps.carried_extras(purchase)).collect();
+        let accounts =
+            purchase.map_or_else(|| vec![OrderAccount::from_order(order)], |purchase| purchase.accounts);
         let mut at_stake = OrderSales::amounts_at_stake(&accounts);
         sales.update(order, at_stake.remove(&order.id).unwrap_or(0), at_ms);
+        sales.set_carried(carried.remove(&order.id).unwrap_or(0), at_ms);
         if sales != stored.unwrap_or_else(|| OrderSales::derive(order)) {
             self.tables.offices.put_record(order.performance.office().0, order.id.0, &sales)?;
         }
@@ -150,15 +155,24 @@ impl LedgerEntry<'_> {
             // The sale of a basket saves each of its orders.
             return Ok(());
         }
-        at_stake.into_iter().try_for_each(|(other, amount)| self.recount_at_stake(other, amount))
+        for other in carried.keys() {
+            at_stake.entry(*other).or_default();
+        }
+        for (other, amount) in at_stake {
+            self.recount_other_order(other, amount, carried.get(&other).copied().unwrap_or(0))?;
+        }
+        Ok(())
     }
 
-    /// Updates the amount at stake of another order of the purchase. An order that is being sold may not be stored yet.
-    fn recount_at_stake(&mut self, id: OrderId, at_stake: i64) -> Result<(), FatalError> {
+    /// Updates the figures of another order of the purchase. An order that is being sold may not be stored yet.
+    fn recount_other_order(&mut self, id: OrderId, at_stake: i64, carried: i64) -> Result<(), FatalError> {
         let Some(order) = tables::read_order(&*self.tables.orders, id)? else { return Ok(()) };
         let counted = OrderSales::read(Some(&*self.tables.offices), &order)?;
         let mut sales = counted.clone();
         sales.set_at_stake(&order, at_stake);
+        if order.was_booked() {
+            sales.set_carried(carried, self.at.now_ms);
+        }
         if sales == counted {
             return Ok(());
         }

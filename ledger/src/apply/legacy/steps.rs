@@ -121,7 +121,7 @@ steps! {
         covers(tax: &TaxShares, gross: i64) -> bool = *tax != TaxShares::default();
     }
     below REFUND_RECOVERY {
-        extras_of_lost_exchange(draft: &Draft<'_>, old: usize, lines: &[LineId], price: i64) -> Vec<LineId> = Vec::new();
+        extras_of_lost_exchange(draft: &Draft<'_>, old: usize, new: usize, lines: &[LineId], price: i64) -> Vec<LineId> = Vec::new();
         add_marked_extras(draft: &Draft<'_>, lines: &mut Vec<LineId>, paid: &[&GatewayRefund], history: Option<&PurchaseHistory>) = ();
         drop_queued_refunds(draft: &mut Draft<'_>, payer: usize, listed: &[GatewayRefund], paid: &[&GatewayRefund], amount: i64)
             -> i64 = amount;
@@ -176,6 +176,10 @@ steps! {
         other_payer(order: &Order) -> Option<OrderId> = None;
         order_fees(split: &FeeSplit, parts: &[FeePart<'_>]) -> Vec<Vec<OrderLine>> = split.highest_on_all_tickets(parts);
         weigh_choice(package: &Package, dates: &mut [Vec<SetSeat>]) = ();
+    }
+    below DONATIONS {
+        leave_donation(state: &PurchaseState, lines: &mut Vec<LineId>, quoted: &[OrderLine]) = ();
+        carried_extras(purchase: &Purchase) -> Vec<(OrderId, i64)> = Vec::new();
     }
     below PACKAGE_SAVINGS {
         lower_to_tier(list: &PriceList<'_>, seats: &mut [PricedSeat], at_ms: u64) = ();

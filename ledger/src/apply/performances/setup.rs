@@ -231,6 +231,7 @@ impl LedgerEntry<'_> {
             reason: reason.to_owned(),
             through: OrderId(0),
             task: task.transpose()?,
+            at_ms: (self.level >= levels::DONATIONS).then_some(self.at.now_ms),
         });
         self.save_performance(performance, &offer)?;
         self.inventory_mut(performance)?.set_performance(offer);

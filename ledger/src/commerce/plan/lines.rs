@@ -7,7 +7,7 @@ use crate::commerce::amount::spread;
 use crate::commerce::{Item, Line, PurchaseState};
 use crate::ids::PerformanceId;
 use crate::order::Order;
-use crate::pricing::{LineRefund, OrderLine};
+use crate::pricing::{LineKind, LineRefund, OrderLine};
 
 /// The index of an order, and of one of its tickets.
 pub(crate) type TicketIndex = (usize, usize);
@@ -45,6 +45,14 @@ impl PurchaseState {
         let own = &self.purchase.accounts[order].lines;
         let is_last = own.iter().all(|line| !line.is_sold || line.item != Item::Ticket || is_chosen(line));
         self.lines_where(|other, line| other == order && line.is_sold && (is_last || is_chosen(line)))
+    }
+
+    /// Removes the donation from the `lines` that an exchange reverses, so that it stays with its order. An exchange that
+    /// was `quoted` below feature level 22 has a copy of the donation, and still moves it.
+    pub(crate) fn leave_donation(&self, lines: &mut Vec<LineId>, quoted: &[OrderLine]) {
+        if quoted.iter().all(|line| line.kind != LineKind::Donation) {
+            lines.retain(|id| self.line(*id).item != Item::Donation);
+        }
     }
 
     /// Returns the order line of `id` if it is an add-on that the `new` lines of an exchange lack.

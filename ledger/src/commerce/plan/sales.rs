@@ -74,7 +74,8 @@ impl Draft<'_> {
         let (old, tickets) = (old.ok_or(Refusal::UnknownOrder)?, replacement.indices());
         let steps = self.context.steps;
         let mut lines = steps.exchanged_lines(&self.state, old, &tickets, self.order(new).performance);
-        lines.extend(steps.extras_of_lost_exchange(self, old, &lines, replacement.price));
+        steps.leave_donation(&self.state, &mut lines, self.order(new).lines());
+        lines.extend(steps.extras_of_lost_exchange(self, old, new, &lines, replacement.price));
         let Replacement { credit, fee, .. } = *replacement;
         let surplus = self.open_total(&lines) - credit;
         self.inherit_reductions(old, new, replacement);
@@ -134,10 +135,17 @@ impl Draft<'_> {
 
     /// Returns the extras of the order `old` if an exchange's `price` covers them besides `lines`. A lost exchange took
     /// them along if a chargeback, which is replayed later, had canceled the other tickets.
-    pub(crate) fn extras_of_lost_exchange(&self, old: usize, lines: &[LineId], price: i64) -> Vec<LineId> {
+    pub(crate) fn extras_of_lost_exchange(
+        &self,
+        old: usize,
+        new: usize,
+        lines: &[LineId],
+        price: i64,
+    ) -> Vec<LineId> {
         let mut extras =
             self.lines_where(|order, line| order == old && line.is_sold && line.ticket.is_none());
         extras.retain(|id| !lines.contains(id));
+        self.context.steps.leave_donation(&self.state, &mut extras, self.order(new).lines());
         let sum = |lines: &[LineId]| lines.iter().map(|id| self.line(*id).price.gross()).sum::<i64>();
         if sum(&extras) > 0 && sum(lines) + sum(&extras) == price { extras } else { Vec::new() }
     }

@@ -111,7 +111,7 @@ impl ExtendedCommand {
         }
     }
 
-    /// Below level 17, a performance gets the resolved terms as its own, unless it would lose a limit or a chosen list.
+    /// Below level 17, a performance gets the resolved terms as its own, unless it would lose a limit, a note or a chosen list.
     /// Below level 21, no event has a note to remove.
     pub(crate) fn fallback(&self) -> Option<Command> {
         if let Self::WithVisitorNotes { command, notes } = self {
@@ -119,8 +119,10 @@ impl ExtendedCommand {
         }
         let Self::WithTerms { command, extension } = self else { return None };
         let choice = extension.inheritance.as_ref().map(|inheritance| inheritance.price_list);
-        (extension.limits.is_empty() && !matches!(choice, Some(ListChoice::List(_))))
-            .then(|| Command::clone(command))
+        (extension.limits.is_empty()
+            && extension.donation_note.is_empty()
+            && !matches!(choice, Some(ListChoice::List(_))))
+        .then(|| Command::clone(command))
     }
 }
 

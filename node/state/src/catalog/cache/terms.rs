@@ -66,7 +66,7 @@ impl CatalogIndex {
         PartialTerms::from_sale(
             &performance.sale,
             categories.unwrap_or_default(),
-            self.quantity_limits(performance.id),
+            self.performance_extension(performance.id),
         )
     }
 

@@ -45,6 +45,10 @@ pub struct RecordExtension {
     #[stored(since = 22)]
     #[serde(default)]
     pub ticket_policy: TicketPolicy,
+    /// A performance's resolved [note for donations](PartialTerms::donation_note).
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub donation_note: String,
 }
 
 /// A performance's own input to the resolver.
@@ -71,6 +75,7 @@ impl RecordExtension {
             && self.visitor_note.is_none()
             && self.ticket_policy.is_default()
             && self.limits.is_empty()
+            && self.donation_note.is_empty()
             && self.venue_update.is_none()
     }
 
@@ -84,10 +89,32 @@ impl RecordExtension {
         offer: &PerformanceOffer,
         limits: &QuantityLimits,
     ) -> Self {
+        let stated = PartialTerms {
+            limits: limits.clone(),
+            donation_note: self.donation_note.clone(),
+            ..PartialTerms::default()
+        };
+        self.after_stated_update(performance, hall, offer, &stated)
+    }
+
+    /// Like [`after_update`](Self::after_update). `stated` has the limits and the donation's note for the rules that the
+    /// offer replaces.
+    #[must_use]
+    pub fn after_stated_update(
+        &self,
+        performance: &Performance,
+        hall: &Hall,
+        offer: &PerformanceOffer,
+        stated: &PartialTerms,
+    ) -> Self {
         let version = performance.seat_map_version;
-        let before = PartialTerms::from_sale(&performance.sale, hall.categories(version), &self.limits);
+        let before = PartialTerms::from_sale(&performance.sale, hall.categories(version), self);
         let mut after = PartialTerms { prices: Vec::new(), ..before.clone() };
-        after.overlay(&PartialTerms { limits: limits.clone(), ..PartialTerms::from_offer(offer) });
+        after.overlay(&PartialTerms {
+            limits: stated.limits.clone(),
+            donation_note: stated.donation_note.clone(),
+            ..PartialTerms::from_offer(offer)
+        });
         let mut inheritance = self.inheritance.clone();
         if let Some(Inheritance { overrides, .. }) = &mut inheritance {
             overrides.overlay(&after.changes_from(&before));
@@ -96,6 +123,7 @@ impl RecordExtension {
         Self {
             inheritance,
             limits: after.limits,
+            donation_note: after.donation_note,
             sold_out_tiers: self.sold_out_tiers.clone(),
             ..Self::default()
         }

@@ -10,7 +10,7 @@ use marquee_ledger::terms::Price;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::TermsField;
+use super::{RecordExtension, TermsField};
 use crate::catalog::command::{OfferedPrice, PerformanceOffer};
 use crate::catalog::entity::{PriceCategory, TermsOfSale};
 use crate::catalog::rules::RuleChange;
@@ -46,6 +46,11 @@ pub struct PartialTerms {
     pub rules: Vec<RuleChange>,
     /// The quantities of the tiers and add-ons in `rules`.
     pub limits: QuantityLimits,
+    /// The seller's text beside a donation on documents and confirmations. It is part of the donation in `rules`, and
+    /// empty without one.
+    #[stored(since = 22)]
+    #[serde(default)]
+    pub donation_note: String,
 }
 
 /// A price in [`PartialTerms`].
@@ -138,13 +143,14 @@ impl PartialTerms {
             payment_ms: Some(offer.pace.payment_ms),
             rules: offer.rules.clone(),
             limits: QuantityLimits::default(),
+            donation_note: String::new(),
         }
     }
 
     pub(crate) fn from_sale(
         sale: &TermsOfSale,
         categories: &[PriceCategory],
-        limits: &QuantityLimits,
+        extension: &RecordExtension,
     ) -> Self {
         let price = |price: &Price| {
             let category = categories.get(usize::from(price.category))?;
@@ -163,7 +169,8 @@ impl PartialTerms {
             extension_ms: Some(sale.pace.extension_ms),
             payment_ms: Some(sale.pace.payment_ms),
             rules: sale.all_rules().into_iter().chain(hidden).collect(),
-            limits: limits.clone(),
+            limits: extension.limits.clone(),
+            donation_note: extension.donation_note.clone(),
         }
     }
 
@@ -198,7 +205,7 @@ impl PartialTerms {
         for_plain_fields!(unset);
         self.prices.retain(|_price| keeps(TermsField::Prices));
         self.rules.retain(|rule| keeps(TermsField::of_rule(rule)));
-        self.limits = limits_of(&self.rules, &self.limits);
+        self.drop_unused_parts();
         if !self.has_amounts() {
             unset!(currency, Currency);
         }
@@ -226,8 +233,11 @@ impl PartialTerms {
                 None => self.rules.push(rule.clone()),
             }
             copy_limits(rule, &upper.limits, &mut self.limits);
+            if TermsField::of_rule(rule) == TermsField::Donation {
+                self.donation_note.clone_from(&upper.donation_note);
+            }
         }
-        self.limits = limits_of(&self.rules, &self.limits);
+        self.drop_unused_parts();
     }
 
     /// Returns the smallest overrides that turn `before` into these terms. Both must be complete.
@@ -250,6 +260,8 @@ impl PartialTerms {
             let alone = std::slice::from_ref(rule);
             let is_same = before.rules.contains(rule)
                 && limits_of(alone, &self.limits) == limits_of(alone, &before.limits)
+                && (TermsField::of_rule(rule) != TermsField::Donation
+                    || self.donation_note == before.donation_note)
                 && (is_same_currency || rule.field_with_amounts().is_none());
             !is_same && visibility_key(rule).is_none()
         });
@@ -331,6 +343,14 @@ impl PartialTerms {
             is_listed(concession)
                 && category.is_none_or(|key| categories.iter().any(|listed| listed.key == key))
         });
+    }
+
+    /// Drops the quantities and the note whose rule is not set.
+    fn drop_unused_parts(&mut self) {
+        self.limits = limits_of(&self.rules, &self.limits);
+        if !self.rules.iter().any(|rule| matches!(rule, RuleChange::Donation(Some(_)))) {
+            self.donation_note.clear();
+        }
     }
 
     fn amounts(&self) -> BTreeMap<Cell<'_>, Option<i64>> {

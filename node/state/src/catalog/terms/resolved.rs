@@ -112,7 +112,12 @@ impl ResolvedTerms {
     #[must_use]
     pub fn extension(&self) -> RecordExtension {
         let inheritance = self.request.inherits.then(|| self.request.inheritance.clone());
-        RecordExtension { inheritance, limits: self.terms.limits.clone(), ..RecordExtension::default() }
+        RecordExtension {
+            inheritance,
+            limits: self.terms.limits.clone(),
+            donation_note: self.terms.donation_note.clone(),
+            ..RecordExtension::default()
+        }
     }
 
     /// Builds an offer that replaces all terms, or adds the reasons why they are invalid to `faults`.
