@@ -41,11 +41,30 @@ pub struct CustomerSums {
 }
 
 impl CustomerSums {
+    /// Sums the purchases among `orders`, in ascending order of currency.
+    #[must_use]
+    pub fn of_orders<'o>(orders: impl IntoIterator<Item = &'o Order>) -> Vec<Self> {
+        let mut totals = Vec::new();
+        for order in orders.into_iter().filter(|order| is_purchase(order, u64::MAX)) {
+            Self::entry(&mut totals, order.currency).add_amounts(purchase_amounts(order));
+        }
+        totals
+    }
+
     /// Leaves out an order, unless it is in another currency or no purchase.
     pub fn subtract(&mut self, order: &Order) {
         if order.currency == self.currency {
             self.add_amounts(purchase_amounts(order).map(i64::wrapping_neg));
         }
+    }
+
+    /// Returns the sums of a currency in a sorted list, after inserting them if necessary.
+    fn entry(totals: &mut Vec<Self>, currency: Currency) -> &mut Self {
+        let position = totals.partition_point(|sums| sums.currency < currency);
+        if totals.get(position).is_none_or(|sums| sums.currency != currency) {
+            totals.insert(position, Self { currency, purchases: 0, exchanges: 0, tickets: 0, net_spend: 0 });
+        }
+        &mut totals[position]
     }
 
     const fn add_amounts(&mut self, amounts: [i64; 4]) {
@@ -77,12 +96,7 @@ impl SalesIndex {
             }
             let [amounts @ .., grants, withdrawals] = row.sums::<6>()?;
             let currency = currency_at(row.key(), prefix.len() + size_of::<u32>())?;
-            let position = totals.partition_point(|sums| sums.currency < currency);
-            if totals.get(position).is_none_or(|sums| sums.currency != currency) {
-                let empty = CustomerSums { currency, purchases: 0, exchanges: 0, tickets: 0, net_spend: 0 };
-                totals.insert(position, empty);
-            }
-            totals[position].add_amounts(amounts);
+            CustomerSums::entry(&mut totals, currency).add_amounts(amounts);
             for (is_granted, count) in [(true, grants), (false, withdrawals)] {
                 if count > 0 {
                     let latest = self.latest_choice(&[scope], email, is_granted)?;
