@@ -537,11 +537,13 @@ routes! {
     GET    "/v1/bookings/{id}/documents"                          Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("bookings.documents.view") => BOOKING_DOCUMENTS;
     POST   "/v1/bookings/{id}/documents"                          Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.documents.create") needs Refund => BOOKING_DOCUMENTS_POST;
     GET    "/v1/bookings/{id}/documents/{document}/document.pdf"  Id       Holder(ViewOrders)          Usual Small Api  4 Never  NoStore Read("bookings.documents.document.view") => BOOKING_DOCUMENT_PDF;
+    GET    "/v1/bookings/{id}/documents.pdf"                      Id       Holder(ViewOrders)          Usual Small Api  4 Never  NoStore Read("bookings.documents.view") => BOOKING_DOCUMENTS_PDF;
     GET    "/v1/venues/{id}/documents"                            Id       Organizer(ViewOrders)       Usual Small Api  1 Report NoStore Read("venues.documents.view") +OwnData => VENUE_DOCUMENTS;
     GET    "/v1/venues/{id}/waiting-invoices"                     Id       Organizer(ViewOrders)       Usual Small Api  1 Report NoStore Off    +OwnData => VENUE_WAITING_INVOICES;
     POST   "/v1/venues/{id}/waiting-invoices"                     Id       Organizer(Refund)           Usual Small Api  4 Never  NoStore Change("venues.waiting-invoices.create") +OwnData needs Refund => VENUE_WAITING_INVOICES_POST;
     POST   "/v1/bookings/{id}/refunds"                            Id       Holder(Refund)              Usual Small Api  1 Never  NoStore Change("bookings.refunds.create") needs Refund => BOOKING_REFUNDS;
     POST   "/v1/bookings/{id}/refunds/{refund}/settlement"        Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.refunds.settlement.create") needs ServeBuyers => BOOKING_REFUND_SETTLEMENT;
+    POST   "/v1/bookings/{id}/refund-payments"                    Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.refund-payments.create") needs ServeBuyers => BOOKING_REFUND_PAYMENTS;
     POST   "/v1/bookings/{id}/invoice-payments"                   Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-payments.create") needs ServeBuyers => BOOKING_INVOICE_PAYMENTS;
     POST   "/v1/bookings/{id}/payment-reversals"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.payment-reversals.create") needs ServeBuyers => BOOKING_PAYMENT_REVERSALS;
     POST   "/v1/bookings/{id}/invoice-write-off"                  Id       SignedIn(SettleBalances)    Usual Small Api  1 Never  NoStore Change("bookings.invoice-write-off.create") needs ServeBuyers => BOOKING_INVOICE_WRITE_OFF;
@@ -847,6 +849,7 @@ routes! {
     GET    "/bookings/{id}/tickets.pdf"                           Id       Holder(EditOrders)          Usual Small Page 4 Never  NoStore Read("bookings.tickets.view") +SellerHost => PAGE_TICKETS;
     POST   "/bookings/{id}/documents"                             Id       Holder(Refund)              Usual Small Page 1 Never  NoStore Change("bookings.documents.submit") +SellerHost needs Refund => PAGE_DOCUMENTS_POST;
     GET    "/bookings/{id}/documents/{document}/document.pdf"     Id       Holder(ViewOrders)          Usual Small Page 4 Never  NoStore Read("bookings.documents.document.view") +SellerHost => PAGE_DOCUMENT_PDF;
+    GET    "/bookings/{id}/documents.pdf"                         Id       Holder(ViewOrders)          Usual Small Page 4 Never  NoStore Read("bookings.documents.view") +SellerHost => PAGE_DOCUMENTS_PDF;
     GET    "/bookings/{id}/calendar.ics"                          Id       Holder                      Usual Small Page 1 Never  NoStore Read("bookings.calendar.view") +SellerHost => PAGE_BOOKING_CALENDAR;
     GET    "/venues/{id}/balance"                                 Anywhere Anyone                      Usual Small Page 1 Browse NoStore Off    +Moderated +SellerHost => PAGE_CARD_BALANCE;
     POST   "/venues/{id}/balance"                                 Id       Anyone                      Usual Small Page 1 Browse NoStore Off    +Moderated +SellerHost => PAGE_CARD_BALANCE_POST;

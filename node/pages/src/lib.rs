@@ -159,6 +159,7 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_ATTENDEES_POST, selling::attendees::submit_names)
         .route(&routes::PAGE_DOCUMENTS_POST, selling::documents::request_document)
         .route(&routes::PAGE_DOCUMENT_PDF, selling::documents::download_document)
+        .route(&routes::PAGE_DOCUMENTS_PDF, selling::documents::download_purchase_documents)
         .route(&routes::PAGE_TICKET_ERASURE, selling::erasure::review_ticket_erasure)
         .route(&routes::PAGE_TICKET_ERASURE_POST, selling::erasure::erase_ticket)
         .route(&routes::PAGE_EMAIL_CORRECTION, selling::confirmation::correct_email)

@@ -19,21 +19,33 @@ const FOOTER_STYLE: TextStyle = TextStyle::new(FontWeight::Regular, 8.0, MUTED_T
 /// # Errors
 /// Fails if a code is too long or the PDF cannot be written.
 pub fn render_pdf(printout: &ReceiptPrintout) -> Result<Vec<u8>, PrintError> {
-    let pages = paginate(printout);
-    build_document(&printout.title, &printout.language, |document, tags| {
-        pages.iter().enumerate().try_for_each(|(index, column)| {
-            let page_number = format!("{} / {}", index + 1, pages.len());
-            let mut footer = Column::new(CONTENT_WIDTH);
-            footer.push(LayoutBlock::Pair {
-                style: FOOTER_STYLE,
-                words: &printout.title,
-                value: &page_number,
-            });
-            add_page(document, tags, A4_SIZE, |pen| {
-                column.draw(pen, (MARGIN, MARGIN))?;
-                footer.draw(pen, (MARGIN, A4_SIZE.1 - 0.75 * MARGIN))
-            })
-        })
+    render_joined_pdf(&printout.title, std::slice::from_ref(printout))
+}
+
+/// Like [`render_pdf`], for several documents in one file. Each starts on a new page, and numbers its own pages.
+///
+/// # Errors
+/// See [`render_pdf`].
+pub fn render_joined_pdf(title: &str, printouts: &[ReceiptPrintout]) -> Result<Vec<u8>, PrintError> {
+    let language = printouts.first().map_or("en", |first| first.language.as_str());
+    build_document(title, language, |document, tags| {
+        for printout in printouts {
+            let pages = paginate(printout);
+            for (index, column) in pages.iter().enumerate() {
+                let page_number = format!("{} / {}", index + 1, pages.len());
+                let mut footer = Column::new(CONTENT_WIDTH);
+                footer.push(LayoutBlock::Pair {
+                    style: FOOTER_STYLE,
+                    words: &printout.title,
+                    value: &page_number,
+                });
+                add_page(document, tags, A4_SIZE, |pen| {
+                    column.draw(pen, (MARGIN, MARGIN))?;
+                    footer.draw(pen, (MARGIN, A4_SIZE.1 - 0.75 * MARGIN))
+                })?;
+            }
+        }
+        Ok(())
     })
 }
 

@@ -13,7 +13,7 @@ use marquee_ledger::customers::CustomerRef;
 use marquee_ledger::office::OfficeRefusal;
 use marquee_ledger::office::member::OfficeRole;
 use marquee_ledger::office::till::{DoorNote, Reservation};
-use marquee_ledger::order::{Buyer, TicketStatus};
+use marquee_ledger::order::{Buyer, PaymentStatus, TicketStatus};
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, DisputeState, Party};
 use marquee_ledger::{Currency, HoldId, OfficeId, Order, OrderId, PerformanceId, Refusal, TicketId, levels};
@@ -80,7 +80,7 @@ pub(super) struct OfficeBooking {
     /// Amount that a till pays out, or credits to the invoice, if all valid tickets are returned. Includes `owed`.
     /// A partial return never yields more.
     return_amount: i64,
-    /// Unpaid part of the booking's invoice, in minor units.
+    /// Unpaid part of the booking's invoice, in minor units. The bookings of a package share one debt.
     invoice_due: i64,
     /// Whether the tickets become valid only once a bank transfer arrives, or a till takes the payment.
     awaits_transfer: bool,
@@ -413,7 +413,7 @@ impl OfficeBooking {
             currency: order.currency,
             owed: return_amount(&[])?,
             return_amount: return_amount(&order.valid_ticket_indices())?,
-            invoice_due: order.receivable(),
+            invoice_due: read_invoice_due(app, order)?,
             awaits_transfer: order.awaits_transfer(),
             payout: match order.payout() {
                 Payout::Gateway => "gateway",
@@ -510,15 +510,19 @@ fn run_booking_search(
     let to_booking = |order: &Order| -> Result<OfficeBooking, Problem> {
         let mut booking = OfficeBooking::new(app, order.performance.office(), order, texts, &[])?;
         if let Some(guard) = guard {
-            let purchase = app.selling.purchase_view(order)?;
+            let (purchase, billed) = (app.selling.purchase_view(order)?, app.selling.billed_order(order)?);
             let details = PurchaseDetails::load(app, texts, order, RemoteRecords::none(), &|_other| true)?;
             booking.purchase = Some(details.money(app, texts)?);
             booking.purchase_details = Some(OfficePurchase::new(app, texts, details, order)?);
-            if order.receivable() > 0 {
-                let invoice = read_ledger(&app.replica, |ledger| ledger.current_document(order.id))?;
+            if booking.invoice_due > 0 {
+                let invoice = read_ledger(&app.replica, |ledger| ledger.current_document(billed.id))?;
                 booking.invoice_recipient = invoice.map(|invoice| invoice.recipient);
             }
-            booking.due_at_till = Some(purchase.due_at_till());
+            booking.due_at_till = Some(if billed.id == order.id {
+                purchase.due_at_till()
+            } else {
+                app.selling.purchase_view(&billed)?.due_at_till()
+            });
             booking.owed_at_till = Some(purchase.owed_at_till());
             let seller = Resource::sale(order).organization(&app.replica.catalog_cache().read());
             booking.email = Some(order.buyer.email.clone());
@@ -806,4 +810,14 @@ async fn release_reservation(
     who.authorize(&app, office, StaffPermission::Counter)?;
     reservations::release(&app.replica, key.key(), id).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Returns the debt that a payment on `order` lowers, which another order of its purchase may have.
+fn read_invoice_due(app: &App, order: &Order) -> Result<i64, Problem> {
+    let order = app.selling.billed_order(order)?;
+    if order.payer_id() == order.id || order.payment != PaymentStatus::Invoiced {
+        return Ok(order.receivable());
+    }
+    let payer = read_ledger(&app.replica, |ledger| ledger.order(order.payer_id()))?;
+    Ok(payer.map_or(0, |payer| payer.receivable()))
 }

@@ -559,8 +559,11 @@ async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -
         SettlementTender::Cash => Tender::Cash { given: form.given },
         SettlementTender::Card => Tender::Card,
     };
-    let settlement =
-        TillSettlement::new(till, form.booking_id, form.amount, tender, clerk.name, clerk.permissions);
+    let order = match read_ledger(&app.replica, |ledger| ledger.order(form.booking_id))? {
+        Some(named) if form.amount > 0 => app.selling.billed_order(&named)?.id,
+        Some(_) | None => form.booking_id,
+    };
+    let settlement = TillSettlement::new(till, order, form.amount, tender, clerk.name, clerk.permissions);
     let devices = configured_devices(&app, till);
     let result =
         tills::submit_settlement(&app.replica, key.key(), settlement, devices, texts.language().tag())

@@ -13,7 +13,7 @@ use marquee_print::receipt::{PrintoutLine, ReceiptPrintout};
 use marquee_texts::{FormattedTime, Language, Texts};
 
 use super::ticket_pdf::run_render_job;
-use crate::Problem;
+use crate::{Problem, kinds};
 
 /// Renders a document in its stored language, without its [`DocumentDetails`].
 ///
@@ -28,11 +28,30 @@ async fn render_with_details(
     details: Option<&DocumentDetails>,
     is_test: bool,
 ) -> Result<Vec<u8>, Problem> {
+    let printout = build_printout(document, details, is_test);
+    run_render_job(move || marquee_print::invoice::render_pdf(&printout)).await
+}
+
+/// Renders documents into one file, whose title is in the language of the first.
+pub(super) async fn render_joined(
+    documents: &[(Document, Option<DocumentDetails>)],
+    is_test: bool,
+) -> Result<Vec<u8>, Problem> {
+    let first = documents.first().ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
+    let title = document_texts(&first.0).t("invoicing-title").into_owned();
+    let printouts: Vec<ReceiptPrintout> = documents
+        .iter()
+        .map(|(document, details)| build_printout(document, details.as_ref(), is_test))
+        .collect();
+    run_render_job(move || marquee_print::invoice::render_joined_pdf(&title, &printouts)).await
+}
+
+fn build_printout(document: &Document, details: Option<&DocumentDetails>, is_test: bool) -> ReceiptPrintout {
     let mut printout = lay_out(document, details);
     if is_test {
         printout.lines.insert(0, Heading(document_texts(document).t("test-mode-sale").into_owned()));
     }
-    run_render_job(move || marquee_print::invoice::render_pdf(&printout)).await
+    printout
 }
 
 /// Returns the name of a document's file, such as `invoice-7-1-2027-00012.pdf`.

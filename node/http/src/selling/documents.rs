@@ -13,7 +13,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 pub use super::compat::{authorize_document_list, retain_readable, validate_recipient};
-use super::document_pdf::document_response;
+use super::document_pdf::{document_response, render_joined};
+use super::ticket_pdf::named_pdf_response;
 use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination};
@@ -26,6 +27,7 @@ pub(super) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_DOCUMENTS, routes!(list_booking_documents))
         .api_route(&routes::BOOKING_DOCUMENTS_POST, routes!(issue_document))
         .api_route(&routes::BOOKING_DOCUMENT_PDF, routes!(download_document))
+        .api_route(&routes::BOOKING_DOCUMENTS_PDF, routes!(download_purchase_documents))
         .api_route(&routes::VENUE_DOCUMENTS, routes!(list_venue_documents))
         .api_route(&routes::VENUE_WAITING_INVOICES, routes!(list_waiting_invoices))
         .api_route(&routes::VENUE_WAITING_INVOICES_POST, routes!(issue_waiting_invoices))
@@ -41,6 +43,9 @@ struct DocumentForm {
     /// For staff: also replaces the document if the seller's details, the performance or the payment have changed.
     #[serde(default)]
     reissue: bool,
+    /// Issues the first document of every order of the purchase that has none. Excludes the other fields.
+    #[serde(default)]
+    whole_purchase: bool,
 }
 
 /// A receipt, invoice or credit note.
@@ -183,7 +188,12 @@ async fn issue_document(
     Json(form): Json<DocumentForm>,
 ) -> Result<axum::Json<PagedList<BillingDocumentBody>>, Problem> {
     let billing_address = form.billing_address.unwrap_or_default();
-    if form.reissue {
+    if form.whole_purchase {
+        if form.reissue || !billing_address.is_empty() {
+            return Err(Problem::invalid("/whole_purchase", "excludes `billing_address` and `reissue`"));
+        }
+        use_cases::issue_purchase_documents(&context, id).await?;
+    } else if form.reissue {
         use_cases::reissue_document(&context, idempotency.key(), id, &billing_address).await?;
     } else {
         use_cases::issue_document(&context, idempotency.key(), id, &billing_address).await?;
@@ -213,6 +223,26 @@ async fn download_document(
     context: RequestContext,
 ) -> Result<Response, Problem> {
     document_pdf_response(&app, &id, &number, &context.credentials()).await
+}
+
+/// Download a purchase's documents
+///
+/// Returns the issued receipts, invoices and credit notes of all orders of the purchase that the caller may read, as one
+/// PDF. Fails with `not-found` if there are none.
+#[utoipa::path(
+    get, operation_id = "purchase_documents_pdf", path = routes::BOOKING_DOCUMENTS_PDF.path, tag = "selling",
+    params(
+        ("id" = String, Path, description = "Any order of the purchase"),
+        ("x-order-token" = Option<String>, Header, description = "A guest's order token"),
+    ),
+    responses((status = 200, description = "The documents", content_type = "application/pdf")),
+)]
+async fn download_purchase_documents(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    context: RequestContext,
+) -> Result<Response, Problem> {
+    purchase_documents_response(&app, id, &context.credentials()).await
 }
 
 /// List a venue's documents
@@ -299,6 +329,25 @@ pub async fn document_pdf_response(
     let document = document.ok_or_else(|| Problem::new(kinds::NOT_FOUND))?;
     let details = app.selling.document_details(number)?;
     document_response(document, details.as_ref(), app.is_test_mode()).await
+}
+
+/// Returns one PDF with the documents of an order's purchase that the caller may read.
+///
+/// # Errors
+/// 404 if there are none, or the caller may not read the order.
+#[compile_once]
+pub async fn purchase_documents_response(
+    app: &App,
+    order: OrderId,
+    credentials: &CallerCredentials,
+) -> Result<Response, Problem> {
+    let mut documents = Vec::new();
+    for document in use_cases::purchase_documents(app, order, credentials).await? {
+        let details = app.selling.document_details(document.number)?;
+        documents.push((document, details));
+    }
+    let pdf = render_joined(&documents, app.is_test_mode()).await?;
+    Ok(named_pdf_response(&format!("documents-{}.pdf", BookingNumber::from(order)), pdf))
 }
 
 /// Returns the path of a document's PDF on the storefront. The API's path has the prefix `/v1`.

@@ -14,6 +14,7 @@ use marquee_ledger::{BookingNumber, Order, OrderId, OrderKind};
 use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::permissions::CallerCredentials;
+use marquee_services::selling::purchases::before_seat_moves;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_state::partition::Partition;
 use marquee_texts::{FormattedTime, Texts};
@@ -180,6 +181,13 @@ impl PurchaseDetails {
     #[must_use]
     pub fn item(&self, order: OrderId) -> Option<&PurchaseItem> {
         self.items.iter().find(|item| item.order.id == order)
+    }
+
+    /// Returns the order that has the debt for the tickets of `order`, if the reader may see it.
+    #[must_use]
+    pub fn debtor(&self, order: &Order) -> Option<&Order> {
+        let payer = before_seat_moves(order, |id| self.item(id).map(|item| &item.order))?.payer_id();
+        self.item(payer).map(|item| &item.order)
     }
 
     /// Returns the first item that is in the purchase's state, such as the next valid date.

@@ -165,7 +165,12 @@ impl OrderEmailContext<'_> {
                 paragraphs
             }
             OrderNotice::Cancelled { refund } => {
-                reason.into_iter().chain(describe_cancellation(texts, order, refund)).collect()
+                // Without a refund, the cancellation lowers the debt of the order's payer, which another buyer may have.
+                let stated = if refund.is_some() { Some(order) } else { self.purchase.debtor(order) };
+                reason
+                    .into_iter()
+                    .chain(stated.and_then(|order| describe_cancellation(texts, order, refund)))
+                    .collect()
             }
             OrderNotice::Refunded { refund }
             | OrderNotice::RefundFailed { refund }

@@ -14,7 +14,7 @@ use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState};
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_mail::Attachment;
 use marquee_print::ticket::PaperFormat;
-use marquee_services::messaging::notice_scope::concerned_orders;
+use marquee_services::messaging::notice_scope::{concerned_orders, refunds_paid_together};
 use marquee_services::selling::permissions::OrderRole;
 use marquee_state::accounts::EmailAddress;
 use marquee_state::messages::{Message, has_email};
@@ -25,7 +25,9 @@ use super::emails::{EmailContent, MessageComposer, buyer_credentials, ticket_att
 use super::gift_card_refunds::possible_card_refund;
 use super::order_emails::{OrderEmailContext, has_blocked_tickets, is_outdated};
 use super::split_refunds::{describe_other_refunds, is_stated_elsewhere};
-use super::summed_refunds::{describe_exchange_refunds, describe_remaining_dates, repeats_exchange};
+use super::summed_refunds::{
+    describe_exchange_refunds, describe_refunds, describe_remaining_dates, repeats_exchange,
+};
 use crate::selling::basket::selection_path;
 use crate::selling::downloads::render_orders_calendar;
 
@@ -185,6 +187,11 @@ impl MessageComposer {
         if let Some(cancellation) = &loaded.cancellation {
             content.paragraphs =
                 describe_remaining_dates(texts, order, state, cancellation, &cards, about.is_pass());
+            return Ok(true);
+        }
+        let paid = refunds_paid_together(order, notice, &state.orders);
+        if paid.len() > 1 {
+            content.paragraphs = describe_refunds(texts, order.currency, state, &paid, &cards);
             return Ok(true);
         }
         if is_cheaper_exchange {

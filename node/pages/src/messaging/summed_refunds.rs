@@ -1,5 +1,6 @@
-//! The money in the e-mail about an exchange, or about canceling all remaining dates. The ledger grants a refund for each
-//! payment or date, and the e-mail adds up those that reach the buyer the same way.
+//! The money in the e-mail about an exchange, about canceling all remaining dates, or about refunds that were paid
+//! together. The ledger grants a refund for each payment or date, and the e-mail adds up those that reach the buyer the
+//! same way.
 
 use marquee_ledger::cards::CardRefund;
 use marquee_ledger::change::OrderNotice;
@@ -74,7 +75,7 @@ pub(super) fn repeats_exchange(order: &Order, notice: OrderNotice) -> bool {
 }
 
 /// `refunds` has the paying order of each.
-fn describe_refunds(
+pub(super) fn describe_refunds(
     texts: Texts,
     currency: Currency,
     state: &PurchaseState,

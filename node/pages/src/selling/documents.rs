@@ -7,7 +7,7 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_http::selling::document_pdf::{document_title, format_issue_date};
-use marquee_http::selling::documents::{document_path, document_pdf_response};
+use marquee_http::selling::documents::{document_path, document_pdf_response, purchase_documents_response};
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_ledger::checkout::MAX_ANSWER_CHARS;
 use marquee_ledger::documents::{Document, DocumentKind, WaitingInvoice};
@@ -19,9 +19,19 @@ use marquee_state::organizations::Permission;
 use marquee_texts::Texts;
 use serde::Deserialize;
 
+use crate::selling::booking::access::OpenedPurchase;
+use crate::selling::booking::load_visible_order;
 use crate::web::visit::{PageContext, PostedForm, redirect_to, safe_redirect_path};
 
-/// The documents of one order. `document_section.html` takes a list of these as `documents`.
+/// The documents of a purchase. `document_section.html` takes this as `documents`.
+pub(crate) struct PurchaseDocuments {
+    /// Omits the items that have neither documents nor forms.
+    pub(crate) sections: Vec<DocumentsSection>,
+    /// Link to one PDF with all documents, if there are several.
+    pub(crate) pdf_href: Option<String>,
+}
+
+/// The documents of one order.
 pub(crate) struct DocumentsSection {
     pub(crate) links: Vec<DocumentLink>,
     /// Action URL of both forms.
@@ -60,26 +70,48 @@ pub(crate) struct DocumentForm {
     /// Not empty if staff reissue the document.
     #[serde(default)]
     reissue: String,
+    /// Not empty to issue the missing documents of the whole purchase.
+    #[serde(default)]
+    whole_purchase: String,
 }
 
-impl DocumentsSection {
-    /// Returns the sections of a purchase's items that are not empty. `back` is the path of the page.
-    pub(crate) fn list(
+impl PurchaseDocuments {
+    /// `back` is the path of the page.
+    pub(crate) fn new(
         page_context: &PageContext,
         purchase: &PurchaseDetails,
         credentials: &dyn Fn(OrderId) -> CallerCredentials,
         back: &str,
-    ) -> Result<Vec<Self>, Problem> {
+    ) -> Result<Self, Problem> {
         let mut sections = Vec::new();
         for item in &purchase.items {
-            let section =
-                Self::load(page_context, &item.order, &credentials(item.order.id), back.to_owned())?;
+            let section = DocumentsSection::load(
+                page_context,
+                &item.order,
+                &credentials(item.order.id),
+                back.to_owned(),
+            )?;
             let covers = (purchase.items.len() > 1).then(|| item.label());
-            sections.extend(section.map(|section| Self { covers, ..section }));
+            sections.extend(section.map(|section| DocumentsSection { covers, ..section }));
         }
-        Ok(sections)
+        let count: usize = sections.iter().map(|section| section.links.len()).sum();
+        let pdf_href = (count > 1).then(|| format!("/bookings/{}/documents.pdf", purchase.id));
+        Ok(Self { sections, pdf_href })
     }
 
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.sections.is_empty()
+    }
+
+    /// Returns the first of the items that lack a document, if there are several.
+    pub(crate) fn first_of_missing(&self) -> Option<&DocumentsSection> {
+        let mut missing = self.sections.iter().filter(|section| section.first_label.is_some());
+        let first = missing.next();
+        missing.next().and(first)
+    }
+}
+
+impl DocumentsSection {
     /// Returns whether the visitor can request a document.
     pub(crate) const fn has_forms(&self) -> bool {
         self.first_label.is_some() || self.address_label.is_some()
@@ -156,7 +188,9 @@ pub(crate) async fn request_document(
 ) -> Result<Response, Problem> {
     // Repeating a request is harmless. With an idempotency key, it would miss the settings that have changed since.
     let (context, billing_address) = (page_context.context(), &posted.form.billing_address);
-    if posted.form.reissue.is_empty() {
+    if !posted.form.whole_purchase.is_empty() {
+        use_cases::issue_purchase_documents(&context, id).await?;
+    } else if posted.form.reissue.is_empty() {
         use_cases::issue_document(&context, None, id, billing_address).await?;
     } else {
         use_cases::reissue_document(&context, None, id, billing_address).await?;
@@ -174,4 +208,17 @@ pub(crate) async fn download_document(
     Path((id, number)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
     document_pdf_response(&page_context.app, &id, &number, &page_context.credentials()).await
+}
+
+/// Returns one PDF with the documents on a booking's page.
+pub(crate) async fn download_purchase_documents(
+    page_context: PageContext,
+    Id(id): Id<OrderId>,
+) -> Result<Response, Problem> {
+    let (stored, _role) = load_visible_order(&page_context, id)?;
+    let purchase = OpenedPurchase::load(&page_context, &stored.order)?;
+    // The credentials for the oldest order extend to the later ones.
+    let oldest = purchase.details.id;
+    let credentials = purchase.credentials(oldest);
+    purchase_documents_response(&page_context.app, oldest, &credentials).await
 }

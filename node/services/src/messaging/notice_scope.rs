@@ -6,8 +6,8 @@ use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::PurchaseCancellation;
 use marquee_ledger::history::OrderAction;
 use marquee_ledger::money::PostingAccount;
-use marquee_ledger::order::Refund;
-use marquee_ledger::{Order, PerformanceId};
+use marquee_ledger::order::{Refund, RefundId};
+use marquee_ledger::{Order, OrderId, PerformanceId};
 
 use crate::selling::order_history::sum;
 
@@ -34,7 +34,12 @@ pub fn concerned_orders<'o>(
         | OrderNotice::RefundFailed { refund }
         | OrderNotice::RefundSent { refund } => {
             let Some(refund) = order.refunds.get(usize::from(refund.0)) else { return own() };
-            let reduced = select(&|other| is_reduced_by(other, refund));
+            let mut refunds = vec![refund];
+            for (payer, id) in refunds_paid_together(order, notice, purchase) {
+                let payer = purchase.iter().find(|other| other.id == payer);
+                refunds.extend(payer.and_then(|payer| payer.refunds.get(usize::from(id.0))));
+            }
+            let reduced = select(&|other| refunds.iter().any(|refund| is_reduced_by(other, refund)));
             if reduced.is_empty() { payment() } else { reduced }
         }
         OrderNotice::Cancelled { .. } => {
@@ -55,6 +60,46 @@ pub fn concerned_orders<'o>(
         | OrderNotice::Reissued
         | OrderNotice::Ticket { .. } => own(),
     }
+}
+
+/// If the notice reports a refund as paid by hand, returns all refunds of the `purchase` that the same command paid to
+/// that buyer, each with its payer. Webhooks need a notice for each, but only that of the last becomes an e-mail.
+#[must_use]
+pub fn refunds_paid_together(
+    order: &Order,
+    notice: OrderNotice,
+    purchase: &[Order],
+) -> Vec<(OrderId, RefundId)> {
+    let OrderNotice::RefundSent { refund } = notice else { return Vec::new() };
+    let own =
+        order.remarks().find(|(_at_ms, remark)| remark.deed == OrderAction::RefundPaidOtherwise(refund));
+    let Some((paid_at_ms, own)) = own else { return Vec::new() };
+    let mut refunds = Vec::new();
+    for payer in purchase.iter().filter(|other| other.buyer.email.eq_ignore_ascii_case(&order.buyer.email)) {
+        for (at_ms, remark) in payer.remarks() {
+            if let OrderAction::RefundPaidOtherwise(id) = remark.deed
+                && at_ms == paid_at_ms
+                && remark.actor == own.actor
+                && remark.reason == own.reason
+            {
+                refunds.push((payer.id, id));
+            }
+        }
+    }
+    refunds
+}
+
+/// Returns whether the notice needs no e-mail, because that of a refund that was [paid together](refunds_paid_together)
+/// with its own states the sum.
+pub(crate) fn is_paid_with_later_refund(
+    replica: &Replica,
+    order: &Order,
+    notice: OrderNotice,
+) -> Result<bool, Failure> {
+    let OrderNotice::RefundSent { refund } = notice else { return Ok(false) };
+    let snapshot = replica.snapshot()?;
+    let purchase = snapshot.ledger()?.purchase_state(order.id)?.map(|state| state.orders).unwrap_or_default();
+    Ok(refunds_paid_together(order, notice, &purchase).last().is_some_and(|last| *last != (order.id, refund)))
 }
 
 /// Returns the performance that a notification names, or `None` if it is the only one about several.

@@ -27,7 +27,7 @@ use marquee_state::messages::{
 use tokio::time::Instant;
 
 use super::{Outbox, RetryBackoff};
-use crate::messaging::notice_scope::concerned_performance;
+use crate::messaging::notice_scope::{concerned_performance, is_paid_with_later_refund};
 use crate::messaging::queueing::{MessageFanout, UnresponsiveShards};
 use crate::selling::documents::may_need_invoice;
 
@@ -274,7 +274,7 @@ impl Outbox {
         Ok(())
     }
 
-    /// Returns the tasks whose notices are part of the one e-mail about a purchase's canceled dates.
+    /// Returns the tasks whose notices are part of the one e-mail about a purchase's canceled dates or paid refunds.
     fn summarized_tasks(
         &self,
         tasks: &[NotificationTask],
@@ -288,6 +288,11 @@ impl Outbox {
                 && let Some(cancellation) =
                     self.0.replica.snapshot()?.ledger()?.order_extension(order.purchase_id())?.cancellation
                 && cancellation.replaces(order.id, notice, task.index)
+            {
+                summarized.push(task.number);
+            } else if let NotificationContent::Notice { order, notice } = task.said
+                && let Some(order) = orders.get(&order)
+                && is_paid_with_later_refund(&self.0.replica, order, notice)?
             {
                 summarized.push(task.number);
             }

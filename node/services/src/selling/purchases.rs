@@ -1,5 +1,6 @@
 //! Reading whole purchases, for pages and lists that show each purchase once.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use marquee_cluster::queries::order_records::has_purchase_record;
@@ -12,7 +13,40 @@ use super::order_lists::OrderPage;
 use super::order_view::OrderView;
 use super::remote_records::RemoteRecords;
 
+/// Returns the order that had the tickets of `order` before any seat moves, or `None` if `find` lacks an order in between.
+/// A move is free, so a payment that is reversed later falls due on that order's [payer](Order::payer_id).
+#[must_use]
+pub fn before_seat_moves<'o>(
+    order: &'o Order,
+    find: impl Fn(OrderId) -> Option<&'o Order>,
+) -> Option<&'o Order> {
+    let mut current = order;
+    while current.is_seat_move() {
+        let earlier = find(current.replacement()?.order)?;
+        // The ids fall with each step, which ends the loop.
+        if earlier.id >= current.id {
+            return None;
+        }
+        current = earlier;
+    }
+    Some(current)
+}
+
 impl SalesService {
+    /// Returns the order [before any seat moves](before_seat_moves) if that was sold on invoice or paid by bank transfer,
+    /// and otherwise `order`. Payments belong to the result.
+    ///
+    /// # Errors
+    /// If storage fails.
+    pub fn billed_order<'o>(&self, order: &'o Order) -> Result<Cow<'o, Order>, Failure> {
+        if !order.is_seat_move() {
+            return Ok(Cow::Borrowed(order));
+        }
+        let orders = self.purchase_orders(order, RemoteRecords::none())?;
+        let bought = before_seat_moves(order, |id| orders.iter().find(|other| other.id == id));
+        Ok(bought.filter(|bought| bought.is_on_invoice()).cloned().map_or(Cow::Borrowed(order), Cow::Owned))
+    }
+
     /// Returns `order` and the other orders of its purchase, oldest first.
     ///
     /// # Errors

@@ -219,12 +219,13 @@ async fn exchange_for(
     Ok(())
 }
 
-/// Records a payment without an amount for each invoice, which must pay only that invoice.
+/// Records a payment without an amount for each debt, which must pay only that debt. A package has one.
 pub(super) async fn pay_invoices(theater: &Theater, purchase: &mut Purchase) {
-    for item in &purchase.items {
+    let is_package = purchase.package.is_some();
+    for item in purchase.items.iter().take(if is_package { 1 } else { usize::MAX }) {
         assert_eq!(
             item.booking(theater).await["amount_due"]["amount"],
-            item.price,
+            if is_package { purchase.total() } else { item.price },
             "the invoice for {}",
             item.title
         );

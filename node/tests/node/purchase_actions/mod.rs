@@ -14,6 +14,7 @@ mod lookups;
 mod purchase;
 mod reading;
 mod sales;
+mod season_invoice;
 mod seat_move;
 mod table;
 mod theater;

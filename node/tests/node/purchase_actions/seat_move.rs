@@ -11,6 +11,18 @@ use super::theater::Theater;
 use crate::box_office::expect_str;
 use crate::web::pages::body_text;
 
+/// Returns the seats that are free on all dates.
+pub(super) async fn free_seats(theater: &Theater, purchase: &Purchase) -> Vec<Value> {
+    let mut free: Option<Vec<Value>> = None;
+    for item in &purchase.items {
+        let listed = theater.seller.get(&format!("performances/{}/seats", item.performance)).await;
+        let there = listed["seats"].as_array().unwrap();
+        free.get_or_insert_with(|| there.clone())
+            .retain(|seat| there.iter().any(|same| same["id"] == seat["id"] && same["status"] == "free"));
+    }
+    free.unwrap()
+}
+
 /// All dates get the new seats and their own codes with one e-mail, and the renewal follows.
 pub(super) async fn move_seats(
     theater: &Theater,
@@ -27,16 +39,11 @@ pub(super) async fn move_seats(
     assert_eq!(texts(&form, "seat-move-date").len(), purchase.items.len());
     let first = purchase.items[0].clone();
     let listed = theater.seller.get(&format!("performances/{}/seats", first.performance)).await;
-    let (mut free, taken): (Vec<&Value>, Vec<&Value>) =
-        listed["seats"].as_array().unwrap().iter().partition(|seat| seat["status"] == "free");
-    for later in &purchase.items[1..] {
-        let listed = theater.seller.get(&format!("performances/{}/seats", later.performance)).await;
-        let there = listed["seats"].as_array().unwrap();
-        free.retain(|seat| there.iter().any(|same| same["id"] == seat["id"] && same["status"] == "free"));
-    }
+    let mut taken = listed["seats"].as_array().unwrap().iter().filter(|seat| seat["status"] != "free");
+    let free = free_seats(theater, purchase).await;
     let is_own =
         |seat: &Value| first.tickets.iter().any(|own| seat["row"] == own.row && seat["number"] == own.seat);
-    let other = taken.into_iter().find(|seat| !is_own(seat)).expect("the bystander has seats");
+    let other = taken.find(|seat| !is_own(seat)).expect("the bystander has seats");
     let seats = json!({"seats": [free[0]["id"], free[1]["id"]]});
 
     let path = format!("{path}?seat=0&seat=1");

@@ -209,6 +209,12 @@ pub(super) fn cells() -> Vec<Cell> {
     });
     // Only a series has fixed dates, and it gains one as a whole.
     cells.retain(|cell| cell.action != Action::AddDate || (cell.kind == Kind::Series && cell.item == 0));
+    // Only the order with a package's debt keeps its buyer, which `season_invoice` tests.
+    for cell in cells.iter_mut().filter(|cell| cell.kind.row().items[0].is_in_package()) {
+        if (cell.action, cell.payment) == (Action::Erase, Payment::Invoice) {
+            cell.payment = Payment::Online;
+        }
+    }
     for pinned in PINNED {
         if !cells.contains(&pinned) {
             cells.push(pinned);

@@ -328,6 +328,10 @@ pub(super) fn schema_constraints() -> Vec<(&'static str, Value)> {
         ("PaymentRecoveryForm", json!({"account": matching_pattern("acct_[A-Za-z0-9_]+", "acct_1A2b3C")})),
         ("RefundSettlement", json!({"reason": reason()})),
         (
+            "RefundsPayment",
+            json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),
+        ),
+        (
             "PaymentReversal",
             json!({"amount": {"minimum": 1}, "reason": non_blank_line(bookings::REASON_CHARS_MAX)}),
         ),

@@ -24,6 +24,7 @@ use crate::{App, Problem, routes};
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
         .api_route(&routes::BOOKING_REFUND_SETTLEMENT, routes!(settle_refund))
+        .api_route(&routes::BOOKING_REFUND_PAYMENTS, routes!(mark_refunds_paid))
         .api_route(&routes::BOOKING_INVOICE_PAYMENTS, routes!(record_invoice_payment))
         .api_route(&routes::BOOKING_PAYMENT_REVERSALS, routes!(reverse_payment))
         .api_route(&routes::BOOKING_INVOICE_WRITE_OFF, routes!(write_off_invoice))
@@ -53,12 +54,23 @@ enum RefundSettlementAction {
     WriteOff,
 }
 
+/// One payment to the buyer that covers all refunds of a purchase.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = RefundsPayment)]
+struct RefundsPaymentForm {
+    /// The amount that was paid, in minor units. If the refunds add up to another amount, none is marked as paid.
+    amount: Option<i64>,
+    /// A note that only staff see, such as the reference of the bank transfer.
+    reason: String,
+}
+
 /// A payment that arrived for an invoice.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = InvoicePayment)]
 struct InvoicePaymentForm {
-    /// Amount in minor units. Defaults to the order's `amount_due`.
+    /// Amount in minor units. Defaults to the order's `amount_due`, or to the debt that it shares with its purchase.
     amount: Option<i64>,
     /// The day on which the bank credited the money, in the venue's time zone. It defaults to today, and can be at most
     /// 90 days before the order.
@@ -181,6 +193,28 @@ async fn settle_refund(
     order_response(&app, id, &context)
 }
 
+/// Mark all refunds of a purchase as paid
+///
+/// For the event's organizer and support. Records that the purchase's `manual` and `failed` refunds were paid another
+/// way, and sends the buyer one e-mail. It omits refunds that wait for a dispute or that the gateway may have paid.
+/// Fails with `no-debt` if nothing is owed, or if `amount` differs from the sum.
+#[utoipa::path(
+    post, operation_id = "mark_refunds_paid", path = routes::BOOKING_REFUND_PAYMENTS.path, tag = "organizing",
+    params(("id" = String, Path, description = "Any order of the purchase")),
+    request_body = RefundsPaymentForm,
+    responses((status = 200, description = "The updated order", body = OrderBody)),
+)]
+async fn mark_refunds_paid(
+    State(app): State<App>,
+    Id(id): Id<OrderId>,
+    context: RequestContext,
+    idempotency: IdempotencyKey,
+    Json(form): Json<RefundsPaymentForm>,
+) -> Result<axum::Json<OrderBody>, Problem> {
+    use_cases::mark_refunds_paid(&context, idempotency.key(), id, form.amount, &form.reason).await?;
+    order_response(&app, id, &context)
+}
+
 /// Record the payment of an invoice
 ///
 /// For the event's organizer and support. The payment becomes `captured` once nothing is due. An overpayment
@@ -216,9 +250,9 @@ async fn record_invoice_payment(
 /// Reverse a recorded payment
 ///
 /// For the event's organizer and support. Takes back up to the sum of the bank payments that were recorded for an
-/// invoice or bank transfer, except money that has since been paid out or has paid for an exchange. Refunds that are
-/// still owed are dropped first, and the rest is due again. Issued tickets stay valid. Only a buyer who still awaits
-/// tickets is notified.
+/// invoice or bank transfer, except money that has since been paid out or has paid for an exchange other than a seat
+/// move. Refunds that are still owed are dropped first, and the rest is due again. Issued tickets stay valid. Only a
+/// buyer who still awaits tickets is notified.
 #[utoipa::path(
     post, operation_id = "reverse_payment", path = routes::BOOKING_PAYMENT_REVERSALS.path, tag = "organizing",
     params(("id" = String, Path, description = "The order")),

@@ -30,7 +30,7 @@ use super::seat_move::seat_move_href;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::FormValues;
 use crate::organizer::view_models::{Badge, Breadcrumb};
-use crate::selling::documents::DocumentsSection;
+use crate::selling::documents::PurchaseDocuments;
 use crate::selling::packages::added_date_bookings;
 use crate::support::staff_names::load_account_names;
 use crate::web::visit::{PageLayout, PostedForm, redirect_to};
@@ -55,7 +55,7 @@ struct OrderPage {
     is_paid_at_counter: bool,
     items: Vec<ItemSection>,
     money: MoneySection,
-    documents: Vec<DocumentsSection>,
+    documents: PurchaseDocuments,
     /// Link to the venue's documents. `None` for support agents.
     documents_href: Option<String>,
     letters: Vec<EmailRow>,
@@ -133,7 +133,7 @@ pub(in crate::organizer) async fn show_order(
         section.link = has_own_link.then(|| booking_url(&organizer, &item.order, &storefront));
     }
     let credentials = organizer.credentials();
-    let documents = DocumentsSection::list(
+    let documents = PurchaseDocuments::new(
         &organizer.page_context,
         &purchase,
         &|_id| credentials,

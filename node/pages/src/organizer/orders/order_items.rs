@@ -18,7 +18,7 @@ use marquee_texts::FormattedTime;
 
 use super::exchange::may_exchange;
 use super::order_lines::OrderLinesView;
-use super::order_list::{has_unpaid_invoice, order_badge};
+use super::order_list::{has_unpaid_invoice, order_badge, unpaid_badge};
 use super::refunds::can_refund;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
@@ -148,7 +148,7 @@ impl ItemSection {
             title: item.title.clone(),
             when: item.date.as_ref().map(|date| localizer.format_time(date.starts_at_ms, &details.zone)),
             place: if hall.is_empty() || item.date.is_none() { venue } else { format!("{hall}, {venue}") },
-            status: item_badge(localizer, item),
+            status: unpaid_badge(localizer, purchase, item).unwrap_or_else(|| item_badge(localizer, item)),
             other_buyer: (buyer.name != opened.buyer.name || buyer.email != opened.buyer.email)
                 .then(|| format!("{} {}", buyer.name, buyer.email)),
             tickets,
@@ -193,9 +193,7 @@ impl ItemSection {
 /// Returns the order's badge, unless the state of its performance says more.
 fn item_badge(localizer: &Localizer, item: &PurchaseItem) -> Badge {
     let badge = order_badge(localizer, &item.order);
-    if !matches!(item.state, ItemState::Past | ItemState::PerformanceCanceled)
-        || has_unpaid_invoice(&item.order)
-    {
+    if !matches!(item.state, ItemState::Past | ItemState::PerformanceCanceled) {
         return badge;
     }
     Badge { name: item.state_text(localizer.texts()).into_owned(), kind: item.state.tag_class(), ..badge }

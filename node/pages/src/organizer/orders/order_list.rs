@@ -9,7 +9,7 @@ use marquee_cluster::queries::order_list::{OrderFilter, OrderListCursor};
 use marquee_cluster::reports::order_search::{Keywords, OrderCursor};
 use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_http::selling::customers::truncate_search;
-use marquee_http::selling::purchase_details::PurchaseDetails;
+use marquee_http::selling::purchase_details::{PurchaseDetails, PurchaseItem};
 use marquee_http::{Problem, kinds};
 use marquee_ledger::order::OrderStatus;
 use marquee_ledger::{BookingNumber, EventId, Order, OrderId, PerformanceId};
@@ -287,8 +287,22 @@ pub(in crate::organizer) fn search_hit(root: &str, row: PurchaseRow) -> SearchHi
 
 /// Returns the status badge of a purchase: that of an unpaid invoice, or else that of its leading item.
 pub(in crate::organizer) fn purchase_badge(localizer: &Localizer, purchase: &PurchaseDetails) -> Badge {
-    let unpaid = purchase.items.iter().find(|item| has_unpaid_invoice(&item.order));
-    order_badge(localizer, &unpaid.unwrap_or_else(|| purchase.leading_item()).order)
+    let unpaid = purchase.items.iter().find_map(|item| unpaid_badge(localizer, purchase, item));
+    unpaid.unwrap_or_else(|| order_badge(localizer, &purchase.leading_item().order))
+}
+
+/// Returns a badge if a booked item's invoice is unpaid. Another item may have the debt, even a canceled one.
+pub(in crate::organizer) fn unpaid_badge(
+    localizer: &Localizer,
+    purchase: &PurchaseDetails,
+    item: &PurchaseItem,
+) -> Option<Badge> {
+    let debtor = purchase.debtor(&item.order)?;
+    (item.order.status == OrderStatus::Booked && debtor.receivable() > 0).then(|| Badge {
+        key: "unpaid_invoice",
+        name: localizer.t("balances-invoice"),
+        kind: "warn",
+    })
 }
 
 pub(in crate::organizer) fn has_unpaid_invoice(order: &Order) -> bool {

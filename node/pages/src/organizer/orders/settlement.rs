@@ -1,6 +1,8 @@
 //! `/organizer/orders/{id}/settlement`: retries, records or writes off a refund that is owed or an open invoice. It
 //! also takes back a payment that was recorded by mistake.
 
+mod all_refunds;
+
 use askama::Template;
 use axum::http::Uri;
 use axum::response::Response;
@@ -53,7 +55,7 @@ pub(in crate::organizer) struct OpenBalance {
 
 /// A link to the form for one way of settling a balance.
 pub(in crate::organizer) struct SettlementLink {
-    /// `None` for a link to the refund page.
+    /// `None` for a link to the refund page, or to the form for all refunds.
     action: Option<DebtAction>,
     pub(in crate::organizer) href: String,
     pub(in crate::organizer) label: String,
@@ -97,10 +99,9 @@ pub(in crate::organizer) fn open_balances(
             }
             DebtKind::Manual => ("manual", "balances-box-office", &all[1..]),
         };
-        balances.push(OpenBalance {
-            refund: Some(refund),
-            ..balance(kind, key, debt.amount, debt.since_ms, actions)
-        });
+        let mut open = balance(kind, key, debt.amount, debt.since_ms, actions);
+        open.links.extend(all_refunds::link(organizer, purchase, refund));
+        balances.push(OpenBalance { refund: Some(refund), ..open });
     }
     let (unpaid, remainder) =
         purchase.account().map_or((0, 0), |account| (account.charged_back, account.remainder()));
@@ -168,8 +169,13 @@ pub(in crate::organizer) async fn show_settlement_form(
         let page = build_reversal_page(&organizer, &stored.order, &details, &FormState::default())?;
         return organizer.render(&page);
     }
-    let Some(action) = parse_action(&uri) else { return Ok(redirect_to(&organizer.order_path(id))) };
-    let page = build_page(&organizer, &stored.order, &details, action, &FormState::default())?;
+    let page = if all_refunds::is_requested(&uri) {
+        all_refunds::build_page(&organizer, &stored.order, &details, &FormState::default())?
+    } else if let Some(action) = parse_action(&uri) {
+        build_page(&organizer, &stored.order, &details, action, &FormState::default())?
+    } else {
+        return Ok(redirect_to(&organizer.order_path(id)));
+    };
     if page.balance.is_some() { organizer.render(&page) } else { Ok(redirect_to(&organizer.order_path(id))) }
 }
 
@@ -184,6 +190,9 @@ pub(in crate::organizer) async fn submit_settlement(
     let order = &stored.order;
     if is_reversal(&uri) {
         return submit_reversal(&organizer, order, &details, posted).await;
+    }
+    if all_refunds::is_requested(&uri) {
+        return all_refunds::submit(&organizer, order, &details, &uri, posted).await;
     }
     let chosen = parse_action(&uri).ok_or_else(|| Problem::not_found("order"))?;
     let mut form_state = FormState::from_submission(&posted);

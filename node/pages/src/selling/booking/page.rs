@@ -23,7 +23,7 @@ use crate::selling::bank_transfer::BankTransferSection;
 use crate::selling::basket::{checkout_path, format_holds};
 use crate::selling::confirmation::Confirmation;
 use crate::selling::consent::{self, ConsentNotice};
-use crate::selling::documents::DocumentsSection;
+use crate::selling::documents::PurchaseDocuments;
 use crate::selling::packages::added_date_bookings;
 use crate::selling::payment_notices::{
     NextStepLink, PaymentNotice, build_balance_notices, build_credit_notices, build_extras_notice,
@@ -74,7 +74,7 @@ pub(super) struct BookingPage {
     number: String,
     seller: String,
     consent: Option<ConsentNotice>,
-    documents: Vec<DocumentsSection>,
+    documents: PurchaseDocuments,
 }
 
 impl BookingPage {
@@ -150,7 +150,7 @@ impl BookingPage {
             number: details.number().to_string(),
             seller: app.selling.legal_seller(&viewed.performance, Some(order)).name,
             consent: consent::build_notice(page_context, order, role, &viewed.performance),
-            documents: DocumentsSection::list(page_context, details, &|id| purchase.credentials(id), &here)?,
+            documents: PurchaseDocuments::new(page_context, details, &|id| purchase.credentials(id), &here)?,
             here,
         })
     }

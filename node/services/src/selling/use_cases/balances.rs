@@ -7,9 +7,11 @@ use marquee_cluster::replica::Failure;
 use marquee_cluster::reports::revenue::try_for_each_order;
 use marquee_compile_once::compile_once;
 use marquee_ledger::bank_transfer::BankPayment;
-use marquee_ledger::commerce::{OrderAccount, PaymentReversal};
+use marquee_ledger::commerce::{OrderAccount, PaymentReversal, RefundsPayment};
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
-use marquee_ledger::{ExtendedCommand, Order, OrderId, PerformanceId, RequestKey, VenueId};
+use marquee_ledger::{
+    ExtendedCommand, ExtendedRefusal, Order, OrderId, PerformanceId, Refusal, RequestKey, VenueId,
+};
 use marquee_state::accounts::Role;
 use marquee_state::organizations::{Permission, Resource};
 
@@ -29,9 +31,48 @@ pub async fn settle_balance(
     reason: &str,
 ) -> Result<(), Problem> {
     let by = context.account()?.account;
-    authorize_order(context, order, ActingAs::Seller, &[Permission::SettleBalances])?;
+    let (named, _role) = authorize_order(context, order, ActingAs::Seller, &[Permission::SettleBalances])?;
     let reason = validate_settlement_reason(action, reason)?;
+    // A payment or write-off can name any order that shares the debt.
+    let billed = context.selling().billed_order(&named)?;
+    let order = if action == DebtAction::WriteOffInvoice && billed.is_on_invoice() {
+        billed.payer_id()
+    } else if matches!(action, DebtAction::InvoicePaid(_)) {
+        billed.id
+    } else {
+        order
+    };
     Ok(context.selling().settle_debt(key, DebtSettlement { order, action, reason, by }).await?)
+}
+
+/// Records that all [payable debts](Order::payable_debts) of an order's purchase were paid. `amount` is the sum that was
+/// paid, in minor units.
+///
+/// # Errors
+/// If the caller is not authorized or the reason is invalid; `no-debt` if nothing is owed, or another amount.
+#[compile_once]
+pub async fn mark_refunds_paid(
+    context: &RequestContext,
+    key: Option<RequestKey>,
+    id: OrderId,
+    amount: Option<i64>,
+    reason: &str,
+) -> Result<(), Problem> {
+    let by = context.account()?.account;
+    authorize_order(context, id, ActingAs::Seller, &[Permission::SettleBalances])?;
+    if amount.is_some_and(|amount| amount < 1) {
+        return Err(Problem::invalid("/amount", "must be greater than zero"));
+    }
+    let payment = RefundsPayment::new(id, amount, validate_required_reason(reason)?, by);
+    let command = ExtendedCommand::MarkRefundsPaid(Box::new(payment));
+    context.replica().context().traces.record(id);
+    match context.replica().submit_extended(key, command).await?.result {
+        Ok(_done) => Ok(()),
+        Err(ExtendedRefusal::Base(Refusal::AmountMismatch)) => {
+            Err(Problem::new(kinds::NO_DEBT).detail("the purchase's refunds do not add up to this amount"))
+        }
+        Err(refusal) => Err(refusal.into()),
+    }
 }
 
 /// Records a payment of an invoice or bank transfer. `value_date` is a day at the venue, such as `2026-12-01`.
@@ -64,8 +105,9 @@ pub async fn record_payment(
     let value_at_ms = start
         .and_then(|start| u64::try_from(start.as_millisecond()).ok())
         .ok_or_else(|| Problem::new(kinds::VALUE_DATE_OUT_OF_RANGE))?;
+    let billed = context.selling().billed_order(&order)?.id;
     let command =
-        ExtendedCommand::RecordPayment(Box::new(BankPayment::new(id, amount, value_at_ms, reason, by)));
+        ExtendedCommand::RecordPayment(Box::new(BankPayment::new(billed, amount, value_at_ms, reason, by)));
     context.replica().context().traces.record(id);
     context.replica().submit_extended(key, command).await?.result?;
     Ok(())
@@ -84,8 +126,9 @@ pub async fn reverse_payment(
     reason: &str,
 ) -> Result<(), Problem> {
     let by = context.account()?.account;
-    authorize_order(context, id, ActingAs::Seller, &[Permission::SettleBalances])?;
-    let reversal = PaymentReversal::new(id, amount, validate_required_reason(reason)?, by);
+    let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[Permission::SettleBalances])?;
+    let billed = context.selling().billed_order(&order)?.id;
+    let reversal = PaymentReversal::new(billed, amount, validate_required_reason(reason)?, by);
     let command = ExtendedCommand::ReversePayment(Box::new(reversal));
     context.replica().context().traces.record(id);
     context.replica().submit_extended(key, command).await?.result?;

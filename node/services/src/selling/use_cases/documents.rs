@@ -7,6 +7,7 @@ use marquee_state::organizations::{Permission, Resource};
 
 use super::{ActingAs, authorize_order, load_authorized_order, validate_text};
 use crate::selling::permissions::CallerCredentials;
+use crate::selling::remote_records::RemoteRecords;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// The maximum number of waiting invoices that one request tries to issue.
@@ -24,6 +25,22 @@ pub async fn issue_document(
     billing_address: &str,
 ) -> Result<(), Problem> {
     request_invoice(context, key, IssueMode::Requested, id, billing_address).await
+}
+
+/// Issues the first document of each order of a purchase that has none, as far as the caller may read them.
+///
+/// # Errors
+/// See [`issue_document`]. The documents before a failed one stay issued, and a repeat issues the rest.
+#[compile_once]
+pub async fn issue_purchase_documents(context: &RequestContext, id: OrderId) -> Result<(), Problem> {
+    let (viewed, _role) = authorize_order(context, id, ActingAs::Either, &[Permission::Refund])?;
+    let selling = context.selling();
+    for (order, _credentials) in readable_orders(context.node(), &viewed, &context.credentials())? {
+        if order.can_have_documents() && selling.unconfirmed_documents(order.id)?.is_empty() {
+            selling.request_document(None, &order, String::new(), context.language.tag()).await?;
+        }
+    }
+    Ok(())
 }
 
 /// As staff, replaces an order's receipt or invoice with one that has the seller's current details and the performance's
@@ -92,6 +109,24 @@ pub async fn order_documents(
     Ok(documents)
 }
 
+/// Like [`order_documents`], for all orders of a purchase that the caller may read, oldest order first.
+///
+/// # Errors
+/// See [`order_documents`].
+#[compile_once]
+pub async fn purchase_documents(
+    node: &dyn NodeServices,
+    id: OrderId,
+    credentials: &CallerCredentials,
+) -> Result<Vec<Document>, Problem> {
+    let (found, _role) = load_authorized_order(node, id, credentials)?;
+    let mut documents = Vec::new();
+    for (order, credentials) in readable_orders(node, &found.order, credentials)? {
+        documents.extend(order_documents(node, order.id, &credentials).await?);
+    }
+    Ok(documents)
+}
+
 /// Returns a page of an organization's documents at a venue, and the cursor of the next page.
 ///
 /// # Errors
@@ -146,6 +181,20 @@ pub fn retain_readable(
     documents.retain(|document| {
         !document.names_former_buyer || node.selling().may_manage_order(order, credentials)
     });
+}
+
+/// Returns the orders of a purchase that the caller's access to `viewed` opens, each with the credentials for it.
+fn readable_orders(
+    node: &dyn NodeServices,
+    viewed: &Order,
+    credentials: &CallerCredentials,
+) -> Result<Vec<(Order, CallerCredentials)>, Problem> {
+    let orders = node.selling().purchase_orders(viewed, RemoteRecords::none())?;
+    let readable = orders.iter().filter_map(|order| {
+        let credentials = credentials.within_purchase(&orders, order);
+        node.selling().order_role(order, &credentials).map(|_role| (order.clone(), credentials))
+    });
+    Ok(readable.collect())
 }
 
 async fn request_invoice(
