@@ -3,6 +3,7 @@
 use http_body_util::Full;
 use marquee_ledger::{AccountId, OrganizationId};
 use marquee_node::accounts::Role;
+use marquee_services::office::read_ledger;
 use marquee_state::accounts::{Roles, SessionId};
 use serde_json::{Value, json};
 
@@ -11,7 +12,8 @@ use super::packages::subscribe;
 use super::{OfficeClient, expect_str};
 use crate::cluster::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_node::{build_request, send};
-use crate::web::pages::Browser;
+use crate::selling::checkout_page::assert_shows;
+use crate::web::pages::{Browser, body_text};
 
 /// The owner of the cluster's venues.
 const HOST: AccountId = AccountId(1);
@@ -92,5 +94,30 @@ async fn the_sellers_audit_log_has_each_change_and_download_once() {
     host.add_clerk(fair.on_sale.performance.office()).await;
     let log = audit_log(&host, HOST, "offices.members.create").await;
     assert_eq!(log.len(), 1, "the host does not learn what its guest does: {log:?}");
+    fair.trio.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_customer_of_a_box_offices_order_includes_the_sellers_other_venues() {
+    let mut fair = BoxOfficeCluster::open_confined().await;
+    let at_box_office = fair.buy(1, 0).await.id;
+    fair.on_sale = fair.trio.put_on_sale(2).await;
+    let elsewhere = fair.buy(1, 0).await.id;
+    let host = seller(&fair, HOST);
+    let [path, other_path] = [&at_box_office, &elsewhere].map(|id| format!("bookings/{id}/customer"));
+    host.poll_until(&path, "/incomplete", json!(false)).await;
+    host.send_ok("PATCH", &other_path, json!({"note": "Owes a coat"})).await;
+
+    let page = browser(&host).get(&format!("/organizer/orders/{at_box_office}/customer")).await;
+    assert_shows(&page, 200, &["Owes a coat", &elsewhere]);
+    assert!(!body_text(&page).contains("could not be reached"));
+
+    host.send_ok("PATCH", &path, json!({"note": ""})).await;
+    let stored = read_ledger(&fair.trio.town.app(1).replica, |ledger| {
+        ledger.order_extension(elsewhere.parse().unwrap())
+    });
+    assert_eq!(stored.unwrap().contact.note.text, "");
+    let log = audit_log(&host, HOST, "bookings.customer.update").await;
+    assert_eq!(log.len(), 2, "{log:?}");
     fair.trio.close().await;
 }
