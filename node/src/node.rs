@@ -27,6 +27,7 @@ use tokio::task::JoinHandle;
 
 pub use self::admin::{ClockCorrection, backup_source, confirm_clock};
 pub use self::errors::{OpenError, ServeError};
+pub(crate) use self::open::system_clock;
 pub(crate) use self::providers::{
     build_email_sender, build_gateways, build_stripe, check_providers, inline_secrets,
 };

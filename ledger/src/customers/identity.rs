@@ -242,7 +242,8 @@ pub fn is_same_text(one: &str, other: &str) -> bool {
     fold_text(one) == fold_text(other)
 }
 
-/// Stored keys depend on the result, so changing it needs a feature level.
-pub(super) fn fold_text(text: &str) -> String {
+/// Returns the form in which [`is_same_text`] compares. Stored keys depend on it, so a change needs a feature level.
+#[must_use]
+pub fn fold_text(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
 }

@@ -25,7 +25,7 @@ pub use self::command::{
     AccountEmailChange, CustomerAction, CustomerCommand, CustomerField, CustomerOutcome, CustomerRef,
     CustomerRefusal, EmailRequest,
 };
-pub use self::identity::{RecordPerson, is_same_text};
+pub use self::identity::{RecordPerson, fold_text, is_same_text};
 pub(crate) use self::queries::sole_users_of;
 use crate::command::Secret;
 use crate::contact::{ContactDetails, ContactInput};

@@ -1,14 +1,19 @@
 //! Runs commands and queries on this node's replicas.
 
+use std::sync::{Arc, Weak};
+
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use marquee_compile_once::compile_once;
 use marquee_ledger::rows_read;
-use marquee_replication::NodeId;
+use marquee_replication::{GroupId, NodeId};
 use marquee_state::machine::LogAnswer;
 
 use super::queries::extended::ExtendedQuery;
 use super::queries::{Found, Query};
-use super::rpc::Reply;
+use super::rpc::{Reply, RpcRequest};
+use crate::context::NodeContext;
+use crate::leader_client::{LocalHandler, RpcResponse};
 use crate::migration::arrival;
 use crate::replica::{Failure, Replica};
 
@@ -142,5 +147,41 @@ pub fn failure_reply(replica: &Replica, failure: &Failure) -> Reply {
         | Failure::TooNew { .. }
         | Failure::Broken(_)
         | Failure::Store(_) => Reply::Failed(failure.to_string()),
+    }
+}
+
+/// Lets a context's replicas answer its commands and queries, for groups that are opened without a node. Each replica
+/// must be its group's only voter.
+pub fn serve_own_replicas(context: &Arc<NodeContext>) {
+    context.home_client.set_local_handler(Arc::new(OwnReplicas(Arc::downgrade(context))));
+}
+
+struct OwnReplicas(Weak<NodeContext>);
+
+impl OwnReplicas {
+    fn replica(&self, group: GroupId) -> Option<Replica> {
+        self.0.upgrade()?.replica(group)
+    }
+}
+
+impl LocalHandler for OwnReplicas {
+    fn is_home(&self, group: GroupId) -> bool {
+        self.replica(group).is_some()
+    }
+
+    fn run(&self, group: GroupId, request: RpcRequest) -> BoxFuture<'_, RpcResponse> {
+        let replica = self.replica(group);
+        Box::pin(async move {
+            RpcResponse::from(match request {
+                RpcRequest::Command(command) => handle_command(replica.as_ref(), command).await,
+                RpcRequest::Query(query) => handle_query(replica.as_ref(), query).await,
+                RpcRequest::Http(_)
+                | RpcRequest::WhoIsHome
+                | RpcRequest::Reconcile { .. }
+                | RpcRequest::Drill { .. }
+                | RpcRequest::Gateway { .. }
+                | RpcRequest::WatchSeats { .. } => not_leader_reply(replica.as_ref()),
+            })
+        })
     }
 }

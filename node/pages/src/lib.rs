@@ -73,6 +73,7 @@ pub mod web;
 
 #[doc(hidden)]
 pub use crate::compat::*;
+pub use crate::organizer::seller_export;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};

@@ -67,7 +67,8 @@ impl Books {
     }
 
     /// Like [`new`](Self::new), without a venue limit.
-    pub(crate) fn of_seller(replica: &Replica, seller: OrganizationId) -> Self {
+    #[must_use]
+    pub fn of_seller(replica: &Replica, seller: OrganizationId) -> Self {
         Self::at_venues(replica, seller, selling_venues(replica, seller).into_iter())
     }
 

@@ -29,8 +29,10 @@ mod erasures;
 mod folder;
 mod group_copy;
 mod loading;
+mod offline;
 mod restore;
 mod selection;
+mod temporary;
 mod verify;
 
 use marquee_state::backup::encryption;
@@ -49,8 +51,10 @@ pub use self::folder::{
 };
 pub(crate) use self::group_copy::serve_group_copies;
 pub(crate) use self::loading::BackupFolders;
+pub(crate) use self::offline::OfflineCluster;
 pub use self::restore::{RestoreBackupError, RestoreSummary, restore};
 pub(crate) use self::restore::{RestoreOptions, RestoreSource, restore_from};
+pub(crate) use self::temporary::{TemporaryDir, TemporaryRestore};
 pub(crate) use self::verify::verify;
 #[doc(hidden)]
 pub use crate::compat::backup::*;

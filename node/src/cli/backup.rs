@@ -305,13 +305,27 @@ pub(super) struct SourceArgs {
     exclude: Vec<String>,
 }
 
+/// The problems of the archive that a command continues with.
+#[derive(Clone, Copy)]
+pub(super) struct Tolerance {
+    /// A group's archive has a gap at the requested time. The group is then reported as stale or missing.
+    pub(super) gaps: bool,
+    /// The list of erasures and revocations is unreadable, while the data comes from backup files.
+    pub(super) unreadable_decisions: bool,
+}
+
 impl SourceArgs {
+    /// Returns whether the erasures that followed the data are known.
+    pub(super) const fn has_archive(&self, settings: &Settings) -> bool {
+        self.from.is_empty() || settings.cluster.archive.location.is_some()
+    }
+
     /// Opens the source and passes it to `read`, with the ids of the excluded decisions.
-    fn read_with<T>(
+    pub(super) fn read_with<T>(
         self,
         settings: &Settings,
         extended: &ExtendedSettings,
-        accept_loss: bool,
+        tolerance: Tolerance,
         read: impl FnOnce(&dyn RestoreSource, &[String]) -> Result<T, CliError>,
     ) -> Result<T, CliError> {
         let Self { from, key, archive, until, history, exclude } = self;
@@ -323,14 +337,17 @@ impl SourceArgs {
             }
             let runtime = Arc::new(build_runtime()?);
             let open_archive = || ArchiveStore::open(&settings.cluster.archive, session_token);
-            let read_decisions = |restored: &RestoredPositions| {
-                open_archive().and_then(|store| runtime.block_on(store.read_decisions(restored))).unwrap_or_else(|error| {
+            let read_decisions = |restored: &RestoredPositions| match open_archive()
+                .and_then(|store| runtime.block_on(store.read_decisions(restored)))
+            {
+                Err(error) if tolerance.unreadable_decisions => {
                     output::notice(&format!(
                         "Failed to read the archive's list of erasures and revocations, so those made after the \
-                         backup are undone: {error}"
+                             backup are undone: {error}"
                     ));
-                    DecisionList::default()
-                })
+                    Ok(DecisionList::default())
+                }
+                result => result,
             };
             return read(
                 &WithDecisions {
@@ -351,7 +368,7 @@ impl SourceArgs {
             return Err(CliError::usage(advice.to_owned()));
         }
         let until_ms = until.map(|until| u64::try_from(until.as_millisecond()).unwrap_or(0));
-        let point = RestorePoint { until_ms, history, accept_loss };
+        let point = RestorePoint { until_ms, history, accept_loss: tolerance.gaps };
         let source =
             ArchiveSource::open(build_runtime()?, ArchiveStore::open(&settings, session_token)?, point)?;
         for line in source.describe() {
@@ -395,7 +412,8 @@ pub(super) fn verify(
     json: bool,
 ) -> Result<ExitCode, CliError> {
     let temp_dir = temp_dir.unwrap_or_else(std::env::temp_dir);
-    let (summary, decisions) = source.read_with(settings, extended, false, |source, excluded| {
+    let tolerance = Tolerance { gaps: false, unreadable_decisions: true };
+    let (summary, decisions) = source.read_with(settings, extended, tolerance, |source, excluded| {
         Ok(backup::verify(source, &temp_dir, excluded)?)
     })?;
     let contents = RestoredContents::new(&summary);
@@ -448,7 +466,8 @@ pub(super) fn restore(
 ) -> Result<ExitCode, CliError> {
     let store = store_options(settings)?;
     let certificate_lifetime = settings.cluster.trust.certificate_lifetime;
-    let (restored, decisions) = source.read_with(settings, extended, accept_loss, |source, excluded| {
+    let tolerance = Tolerance { gaps: accept_loss, unreadable_decisions: true };
+    let (restored, decisions) = source.read_with(settings, extended, tolerance, |source, excluded| {
         Ok(backup::restore_from(
             source,
             &store,

@@ -20,6 +20,7 @@ use marquee_state::catalog::entity::{Event, Performance};
 use marquee_state::quoted::QuotedText;
 
 use super::import::find_organizer;
+use super::seller_export::{self, SellerArgs};
 use super::{CliError, DataDirArgs, build_runtime, output};
 use crate::node::Node;
 
@@ -30,6 +31,22 @@ const GRAPH_HEADER: &str = "{\n  \"@context\": \"https://schema.org\",\n  \"@gra
 /// The data to export.
 #[derive(Debug, Subcommand)]
 pub(super) enum ExportCommand {
+    #[command(flatten)]
+    Catalog(CatalogCommand),
+    /// Export a seller's catalog, customers, orders, tickets, subscribers, gift cards, journal and documents.
+    ///
+    /// Reads a backup or the archive, so the nodes can keep running. The files have personal data and the codes of
+    /// tickets and gift cards, and only their owner can read them. The command fails and writes nothing if the backup
+    /// may lack some of the seller's data.
+    #[command(
+        after_help = "Example:\n  marquee export seller --owner organizer@marquee.example --from /backups/monday --key /root/backup.key --config node.toml --to riverside"
+    )]
+    Seller(SellerArgs),
+}
+
+/// The exports that read a stopped node.
+#[derive(Debug, Subcommand)]
+pub(super) enum CatalogCommand {
     /// Export an organizer's upcoming performances as CSV, iCalendar or schema.org JSON-LD.
     #[command(
         after_help = "Example:\n  marquee export performances --data data/demo --owner organizer@marquee.example --format csv > performances.csv"
@@ -95,9 +112,16 @@ pub(super) enum HallFormat {
     Drawing,
 }
 
-pub(super) fn run(command: &ExportCommand) -> Result<ExitCode, CliError> {
+pub(super) fn run(command: ExportCommand) -> Result<ExitCode, CliError> {
+    match command {
+        ExportCommand::Catalog(command) => export_catalog(&command),
+        ExportCommand::Seller(arguments) => seller_export::run(arguments),
+    }
+}
+
+fn export_catalog(command: &CatalogCommand) -> Result<ExitCode, CliError> {
     let wanted = match command {
-        ExportCommand::Performances { wanted, .. } | ExportCommand::Hall { wanted, .. } => wanted,
+        CatalogCommand::Performances { wanted, .. } | CatalogCommand::Hall { wanted, .. } => wanted,
     };
     let settings: Settings = wanted.folder.settings()?;
     build_runtime()?.block_on(async {
@@ -109,11 +133,11 @@ pub(super) fn run(command: &ExportCommand) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn write_export(node: &Node, command: &ExportCommand) -> Result<(), CliError> {
+async fn write_export(node: &Node, command: &CatalogCommand) -> Result<(), CliError> {
     let replica = &node.app().replica;
     match command {
-        ExportCommand::Performances { wanted, format, front, all } => {
-            let owner = find_organizer(node, &wanted.owner).await?;
+        CatalogCommand::Performances { wanted, format, front, all } => {
+            let owner = find_organizer(replica, &wanted.owner).await?;
             let now_ms = replica.now_ms();
             let catalog = replica.catalog_cache().read();
             let mut shown: Vec<(Arc<Event>, Arc<Performance>)> = Vec::new();
@@ -133,8 +157,8 @@ async fn write_export(node: &Node, command: &ExportCommand) -> Result<(), CliErr
                 write_performances(out, node, &shown, *format, front)
             })
         }
-        ExportCommand::Hall { hall, wanted, format } => {
-            let owner = find_organizer(node, &wanted.owner).await?;
+        CatalogCommand::Hall { hall, wanted, format } => {
+            let owner = find_organizer(replica, &wanted.owner).await?;
             let catalog = replica.catalog_cache().read();
             let keyed = catalog.id_by_external_key(owner, EntityKind::Hall, hall).map(HallId);
             let known = keyed.or_else(|| hall.parse().ok()).and_then(|id| catalog.hall(id)).cloned();

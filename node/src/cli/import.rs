@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use marquee_cluster::replica::Replica;
 use marquee_config::{ExtendedSettings, Settings};
 use marquee_formats::file_format::{ImportFormat, ImportParams};
 use marquee_formats::import::{
@@ -149,7 +150,7 @@ pub(super) async fn import_demo_files(
     files: &[SourceFile],
 ) -> Result<AccountId, CliError> {
     let checked = map_validation_errors(check(files, &node.app().settings.cluster.selling))?;
-    let owner = find_organizer(node, owner).await?;
+    let owner = find_organizer(&node.app().replica, owner).await?;
     let writer = catalog_writer(node, owner);
     let importer = Importer { images: None, ..importer(node, &writer) };
     run_with_progress(importer, &checked, &ImportOptions::default(), "demo catalog").await?;
@@ -162,7 +163,7 @@ async fn import_files(
     documents: Option<CheckedImport>,
     wanted: &ImportArgs,
 ) -> Result<ExitCode, CliError> {
-    let writer = catalog_writer(node, find_organizer(node, &wanted.owner).await?);
+    let writer = catalog_writer(node, find_organizer(&node.app().replica, &wanted.owner).await?);
     let importer = importer(node, &writer);
     let checked = documents.map_or_else(|| input.check(&wanted.given, importer.context()), Ok);
     if checked.is_err() {
@@ -245,9 +246,8 @@ fn catalog_writer(node: &Node, by: AccountId) -> CatalogWriter {
     CatalogWriter::new(node.app().replica.clone(), by, false)
 }
 
-pub(super) async fn find_organizer(node: &Node, email: &str) -> Result<AccountId, CliError> {
+pub(super) async fn find_organizer(replica: &Replica, email: &str) -> Result<AccountId, CliError> {
     if let Ok(id) = email.parse::<OrganizationId>() {
-        let replica = &node.app().replica;
         let is_stored = replica.catalog_cache().read().organizations().get(id).is_some();
         if is_stored {
             return Ok(id.owner());
@@ -259,7 +259,6 @@ pub(super) async fn find_organizer(node: &Node, email: &str) -> Result<AccountId
     }
     let forms = EmailAddress::lookup_forms(email)
         .map_err(|error| CliError::usage(format!("invalid owner {email:?}: {error}")))?;
-    let replica = &node.app().replica;
     let found = replica.context().account_by_any_email(replica.id(), &forms).await?;
     match found {
         Some(account) if account.roles.may_act_as(Role::Organizer) => Ok(account.id),

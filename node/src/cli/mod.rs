@@ -37,6 +37,7 @@ mod output;
 mod payment_rehearsal;
 mod payments;
 mod search;
+mod seller_export;
 mod serve;
 mod setup;
 mod signals;
@@ -183,7 +184,7 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// Export a stopped node's data in third-party formats.
+    /// Export a stopped node's catalog in third-party formats, or all of a seller's data from a backup.
     #[command(subcommand)]
     Export(export::ExportCommand),
     /// Back up the whole cluster through a running or stopped node.
@@ -695,7 +696,7 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
         }
         Command::Doctor(arguments) => doctor::run(&arguments),
         Command::Clock(ClockCommand::Confirm { folder, json }) => clock::confirm(folder.settings()?, json),
-        Command::Export(command) => export::run(&command),
+        Command::Export(command) => export::run(command),
         Command::Ledger(LedgerCommand::Verify { folder, json }) => ledger::verify(&folder.settings()?, json),
         Command::Account(AccountCommand::Create { folder, email, name, roles, password_stdin, json }) => {
             account::create(

@@ -55,6 +55,15 @@ pub(super) fn progress(total: u64, what: &'static str) -> indicatif::ProgressBar
     bar
 }
 
+/// Like [`progress`], for work of unknown length. It shows its message and position.
+pub(super) fn counter() -> indicatif::ProgressBar {
+    let bar = progress(0, "");
+    if let Ok(style) = indicatif::ProgressStyle::with_template("{msg}: {human_pos}") {
+        bar.set_style(style);
+    }
+    bar
+}
+
 /// Escapes invisible characters other than line breaks and tabs. It uses JSON's notation, so that escaped
 /// JSON keeps its meaning.
 pub(super) fn escape(text: &str) -> String {

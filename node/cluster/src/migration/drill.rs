@@ -5,9 +5,8 @@
 //! the real takeover code. Both then sell to fake buyers, including one seat twice. Finally, the box office
 //! yields the venue and its conflicts are resolved.
 
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
 use marquee_ledger::audit::{Report, audit, find_ownership_conflicts};
 use marquee_ledger::command::{
     AreaRequest, BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,
@@ -29,10 +28,8 @@ use super::{MoveError, conflicts, takeover};
 #[doc(hidden)]
 pub use crate::compat::migration::drill::*;
 use crate::context::NodeContext;
-use crate::leader_client::{LocalHandler, RpcResponse};
 use crate::queries::venues::{ConflictsQuery, SeatOwnersQuery, order_seats};
 use crate::replica::{Clock, Replica, ReplicaOptions};
-use crate::rpc::RpcRequest;
 use crate::rpc_handlers;
 
 const OFFICE_GROUP: GroupId = GroupId(2);
@@ -82,7 +79,7 @@ async fn run_in_memory(copy: &Replica, venue: u32) -> Result<DrillReport, DrillE
     let clock: Clock = Arc::new(move || now_ms);
     let store = Store::open_with(InMemoryBackend::new(), InMemoryBackend::new(), StoreOptions::new("drill"))?;
     let context = NodeContext::standalone(Arc::clone(&clock));
-    context.home_client.set_local_handler(Arc::new(DrillRpcHandler(Arc::downgrade(&context))));
+    rpc_handlers::serve_own_replicas(&context);
     let options = |group| ReplicaOptions {
         group: GroupOptions::new(group, NodeId(1), Arc::clone(&clock)),
         network: GroupNetwork::standalone(),
@@ -297,29 +294,4 @@ async fn audit_ledger(replica: &Replica) -> Result<Report, DrillError> {
     let (state, namespace) = (replica.snapshot()?, replica.id().table_prefix());
     let auditing = move || audit(state.parts_journal().0, &namespace, &mut |_progress| {});
     Ok(tokio::task::spawn_blocking(auditing).await??)
-}
-
-/// Handles requests between the drill's two groups.
-struct DrillRpcHandler(Weak<NodeContext>);
-
-impl LocalHandler for DrillRpcHandler {
-    fn is_home(&self, group: GroupId) -> bool {
-        [OFFICE_GROUP, SUCCESSOR_GROUP].contains(&group)
-    }
-
-    fn run(&self, group: GroupId, request: RpcRequest) -> BoxFuture<'_, RpcResponse> {
-        let replica = self.0.upgrade().and_then(|context| context.replica(group));
-        Box::pin(async move {
-            RpcResponse::from(match request {
-                RpcRequest::Command(command) => rpc_handlers::handle_command(replica.as_ref(), command).await,
-                RpcRequest::Query(query) => rpc_handlers::handle_query(replica.as_ref(), query).await,
-                RpcRequest::Http(_)
-                | RpcRequest::WhoIsHome
-                | RpcRequest::Reconcile { .. }
-                | RpcRequest::Drill { .. }
-                | RpcRequest::Gateway { .. }
-                | RpcRequest::WatchSeats { .. } => rpc_handlers::not_leader_reply(replica.as_ref()),
-            })
-        })
-    }
 }

@@ -7,7 +7,6 @@ use marquee_ledger::office::till::DoorNote;
 use marquee_ledger::pricing::OrderLine;
 use marquee_ledger::{Order, OrderId, PerformanceId, TicketId};
 use marquee_services::office::door::encrypt_for_ticket;
-use marquee_services::selling::codes::TicketClaims;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -182,9 +181,5 @@ fn format_version(door: &Door<'_>) -> String {
 }
 
 fn possible_codes(door: &Door<'_>, ticket: TicketId, serial: u32) -> Vec<String> {
-    let performance = &door.shop.performance;
-    let starts = [Some(performance.schedule.starts_at_ms), performance.moved_from_ms].into_iter().flatten();
-    let claims =
-        starts.map(|starts_at_ms| TicketClaims { ticket, performance: performance.id, serial, starts_at_ms });
-    claims.flat_map(|claims| door.app.selling.ticket_keys().all_possible_codes(&claims)).collect()
+    door.app.selling.possible_ticket_codes(&door.shop.performance, ticket, serial)
 }

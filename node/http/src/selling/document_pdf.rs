@@ -23,7 +23,11 @@ pub async fn render_document_pdf(document: &Document) -> Result<Vec<u8>, Problem
     render_with_details(document, None, false).await
 }
 
-async fn render_with_details(
+/// Renders a document as its buyer downloads it. `is_test` adds the heading of test mode.
+///
+/// # Errors
+/// If rendering fails.
+pub async fn render_with_details(
     document: &Document,
     details: Option<&DocumentDetails>,
     is_test: bool,

@@ -40,6 +40,7 @@ mod packages;
 mod performances;
 mod prices;
 mod reports;
+pub mod seller_export;
 mod settings;
 pub(crate) mod sidebar;
 mod venues;

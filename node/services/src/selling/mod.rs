@@ -97,7 +97,7 @@ use marquee_ledger::capacity::AreaCount;
 use marquee_ledger::read::{self, Availability};
 use marquee_ledger::rows_read;
 use marquee_ledger::{
-    Command, EventId, Order, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey,
+    Command, EventId, HallId, Order, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey,
 };
 use marquee_replication::GroupId;
 use marquee_state::catalog::entity::{Event, Hall, Performance, Venue};
@@ -291,7 +291,9 @@ impl SalesService {
         }
     }
 
-    pub(crate) fn replica(&self) -> &Replica {
+    /// Returns the replica through which the service reads and writes.
+    #[must_use]
+    pub fn replica(&self) -> &Replica {
         &self.0.replica
     }
 
@@ -378,6 +380,14 @@ impl SalesService {
         {
             return Ok(Arc::new(map));
         }
+        self.hall_map(hall, version)
+    }
+
+    /// Returns a version of a hall's seat map.
+    ///
+    /// # Errors
+    /// If storage fails or the map is missing.
+    pub fn hall_map(&self, hall: HallId, version: u32) -> Result<Arc<HallMap>, Failure> {
         self.0.halls.get(hall, version, || self.0.replica.seat_map(hall, version))
     }
 

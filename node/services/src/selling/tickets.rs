@@ -42,6 +42,26 @@ impl SalesService {
         }))
     }
 
+    /// Returns the [possible codes](super::codes::TicketKeys::all_possible_codes) of a ticket, for the performance's start
+    /// and for the one before its latest rescheduling. It checks neither the ticket nor the caller.
+    #[must_use]
+    pub fn possible_ticket_codes(
+        &self,
+        performance: &Performance,
+        ticket: TicketId,
+        serial: u32,
+    ) -> Vec<String> {
+        let starts =
+            [Some(performance.schedule.starts_at_ms), performance.moved_from_ms].into_iter().flatten();
+        let claims = starts.map(|starts_at_ms| TicketClaims {
+            ticket,
+            performance: performance.id,
+            serial,
+            starts_at_ms,
+        });
+        claims.flat_map(|claims| self.0.keys.all_possible_codes(&claims)).collect()
+    }
+
     /// Starts transferring a ticket to someone else. Its current code becomes invalid.
     ///
     /// # Errors

@@ -49,7 +49,7 @@ pub(crate) struct DecisionList {
 /// Backup files, with functions that read an archive's decisions and open its log.
 pub(crate) struct WithDecisions<'s> {
     pub(crate) source: &'s dyn RestoreSource,
-    pub(crate) read: &'s dyn Fn(&RestoredPositions) -> DecisionList,
+    pub(crate) read: &'s dyn Fn(&RestoredPositions) -> Result<DecisionList, ArchiveError>,
     pub(crate) open_archive: &'s dyn Fn() -> Result<ArchiveStore, ArchiveError>,
     pub(crate) runtime: &'s Arc<Runtime>,
 }
@@ -60,7 +60,7 @@ impl RestoreSource for WithDecisions<'_> {
     }
 
     fn decisions(&self, restored: &RestoredPositions) -> Result<DecisionList, RestoreBackupError> {
-        Ok((self.read)(restored))
+        Ok((self.read)(restored)?)
     }
 
     fn load_final(

@@ -24,7 +24,7 @@ const PAGE_SIZE: usize = 50;
 const EXPORT_BATCH_SIZE: usize = 200;
 
 /// One row for each document and tax rate.
-const TABLE: Spreadsheet = Spreadsheet {
+pub(in crate::organizer) const TABLE: Spreadsheet = Spreadsheet {
     name: "documents",
     columns: &[
         "number",
@@ -180,7 +180,7 @@ pub(in crate::organizer) async fn export_documents(
     TABLE.start(Format::from_uri(&uri), batches.boxed()).await
 }
 
-fn export_rows(document: &Document, details: &DocumentDetails) -> Vec<Row> {
+pub(in crate::organizer) fn export_rows(document: &Document, details: &DocumentDetails) -> Vec<Row> {
     let heading = &document.heading;
     let local = |at_ms, offset_s| {
         Cell::LocalTime(at_ms, Offset::from_seconds(offset_s).map_or(TimeZone::UTC, TimeZone::fixed))

@@ -19,7 +19,7 @@ use crate::organizer::reports::spreadsheet::{Cell, Format, Row, Spreadsheet, bui
 
 const BATCH_SIZE: usize = 250;
 /// They have no names from the catalog, so that the export of a closed period never changes.
-const COLUMNS: &[&str] = &[
+pub(in crate::organizer) const COLUMNS: &[&str] = &[
     "entry",
     "date",
     "posted_at",
@@ -102,7 +102,12 @@ async fn next_batch(
     Ok(Some((rows, next.is_some().then_some((books, next)))))
 }
 
-fn entry_rows(venue: &VenueBooks, page: &BooksPage, entry: &BookEntry, width: usize) -> Vec<Row> {
+pub(in crate::organizer) fn entry_rows(
+    venue: &VenueBooks,
+    page: &BooksPage,
+    entry: &BookEntry,
+    width: usize,
+) -> Vec<Row> {
     let (row, order) = (&entry.row, entry.row.order());
     let day = |at_ms: u64| Cell::Text(local_date(at_ms, &venue.zone).to_string());
     let head = [

@@ -29,7 +29,7 @@ use crate::web::visit::{NavItem, PageLayout, PostedForm, redirect_to};
 const PAGE_SIZE: usize = 50;
 const STATUSES: &[&str] = &["", "active", "empty", "expired", "blocked", "pending", "frozen", "canceled"];
 const KINDS: &[&str] = &["", "sold", "credit", "issued", "imported", "pass"];
-const EXPORT: Spreadsheet = Spreadsheet {
+pub(in crate::organizer) const EXPORT: Spreadsheet = Spreadsheet {
     name: "gift-cards",
     columns: &[
         "card_id",
@@ -188,7 +188,7 @@ async fn next_batch(export: Option<Export>) -> Result<Option<(Vec<Row>, Option<E
     Ok(Some((rows, next.is_some().then(|| Export { before: next, ..export }))))
 }
 
-fn export_row(state: &CardState, zone: &TimeZone) -> Row {
+pub(in crate::organizer) fn export_row(state: &CardState, zone: &TimeZone) -> Row {
     let card = &state.card;
     // Only whole minutes are written without an offset, which spreadsheet programs cannot read.
     let time = |at_ms: u64| Cell::LocalTime(at_ms - at_ms % 60_000, zone.clone());

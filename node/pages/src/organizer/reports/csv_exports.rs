@@ -14,11 +14,11 @@ use marquee_ledger::campaigns::{CAMPAIGN_PARAMETERS, Campaign};
 use marquee_ledger::commerce::Tender;
 use marquee_ledger::order::Ticket;
 use marquee_ledger::{BookingNumber, EventId, Order, PerformanceId};
-use marquee_services::selling::PerformanceDetails;
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::reports::order_list::OrderListParams;
 use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::{PerformanceDetails, SalesService};
 use marquee_state::catalog::entity::Performance;
 use serde::Deserialize;
 
@@ -136,7 +136,7 @@ pub(in crate::organizer) struct ExportQuery {
 
 #[derive(Debug, Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum RowUnit {
+pub(in crate::organizer) enum RowUnit {
     #[default]
     Ticket,
     Order,
@@ -207,6 +207,16 @@ async fn stream_orders(
         OrderSource::Event(id, _) => app.selling.question_keys(RevenueScope::Event(*id)).await?,
         OrderSource::Seller(orders, _) => orders.question_keys().await?,
     };
+    let (table, more_columns) = order_table(per, &keys);
+    let app = app.clone();
+    let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
+        next_rows(app.clone(), reader, per, keys.clone())
+    });
+    table.start_with(more_columns, format, batches.boxed()).await
+}
+
+/// Returns the table and its further columns, which depend on the `keys` of the questions.
+pub(in crate::organizer) fn order_table(per: RowUnit, keys: &[String]) -> (Spreadsheet, Row) {
     let mut more_columns: Row = keys.iter().map(|key| Cell::text(format!("answer_{key}"))).collect();
     // New columns go behind the answers, so that the earlier ones keep their positions.
     let (table, paid_elsewhere, last_columns) = match per {
@@ -221,11 +231,7 @@ async fn stream_orders(
     if matches!(per, RowUnit::Ticket) {
         more_columns.extend(["seat_kind", "attendee_name"].map(Cell::text));
     }
-    let app = app.clone();
-    let batches = stream::try_unfold(OrderReader::new(source), move |reader| {
-        next_rows(app.clone(), reader, per, keys.clone())
-    });
-    table.start_with(more_columns, format, batches.boxed()).await
+    (table, more_columns)
 }
 
 async fn next_rows(
@@ -235,12 +241,12 @@ async fn next_rows(
     question_keys: Vec<String>,
 ) -> Result<Option<(Vec<Row>, OrderReader)>, Problem> {
     let Some(orders) = reader.next_batch(&app).await? else { return Ok(None) };
-    let rows = build_batch(Box::new(move || build_rows(&app, &orders, per, &question_keys))).await?;
+    let rows = build_batch(Box::new(move || build_rows(&app.selling, &orders, per, &question_keys))).await?;
     Ok(Some((rows, reader)))
 }
 
-fn build_rows(
-    app: &App,
+pub(in crate::organizer) fn build_rows(
+    selling: &SalesService,
     orders: &[ExportedOrder],
     per: RowUnit,
     question_keys: &[String],
@@ -248,8 +254,7 @@ fn build_rows(
     let mut rows: Vec<Row> = Vec::new();
     for exported in orders {
         // A performance with orders is never removed from the catalog.
-        let details = app
-            .selling
+        let details = selling
             .performance_details_or_draft(exported.order.performance)
             .ok_or_else(|| Problem::not_found("performance"))?;
         let first_row = rows.len();
@@ -257,7 +262,7 @@ fn build_rows(
         match per {
             RowUnit::Order => rows.push(order_row(exported, &details)),
             RowUnit::Ticket => {
-                let hall = app.selling.seat_map(&details.performance)?;
+                let hall = selling.seat_map(&details.performance)?;
                 // An order has at most 200 tickets, so the index fits in a `u8`.
                 let tickets = (0..).zip(&exported.order.tickets);
                 rows.extend(tickets.map(|(nth, ticket)| ticket_row(exported, &details, &hall, nth, ticket)));

@@ -4,6 +4,6 @@ pub(super) mod analytics;
 pub(super) mod csv_exports;
 pub(super) mod distributor_report;
 mod order_payments;
-mod order_reader;
+pub(super) mod order_reader;
 pub(super) mod spreadsheet;
 pub(super) mod venue_reports;

@@ -14,6 +14,7 @@ use marquee_ledger::commerce::{Payment, Purchase, Seller, Tender, owed_refunds};
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::{EventId, OfficeId, Order, OrderId, PerformanceId, TicketId, levels};
 use marquee_services::office::office_level;
+use marquee_services::selling::SalesService;
 use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::reports::order_list::SellerOrders;
 use marquee_state::partition::Partition;
@@ -70,30 +71,9 @@ impl OrderReader {
             && let Some(order) = self.pending.pop_front()
         {
             tickets += order.tickets.len();
-            let refunds_owed = -order.balance(PostingAccount::Owed);
-            batch.push(ExportedOrder {
-                order,
-                used: None,
-                payments: Vec::new(),
-                refunds_owed,
-                settled_rounding: 0,
-                campaign: None,
-                attendees: Attendees::default(),
-            });
+            batch.push(order);
         }
-        let mut result = add_details(&app.replica, &mut batch).await;
-        if matches!(result, Err(Failure::Moved { .. })) {
-            // The venues of one query are no longer in the same group.
-            result = add_details(&app.replica, &mut batch).await;
-        }
-        result?;
-        let ids: Vec<OrderId> = batch.iter().map(|exported| exported.order.id).collect();
-        let records = RemoteRecords::fetch(&app.replica, &ids).await?;
-        for exported in &mut batch {
-            exported.attendees = records.attendees(&app.selling, &exported.order)?;
-        }
-        add_purchase_amounts(app, &records, &mut batch)?;
-        Ok(Some(batch))
+        load_details(&app.selling, batch).await.map(Some)
     }
 
     async fn read_page(&mut self, app: &App) -> Result<(), Problem> {
@@ -123,10 +103,40 @@ impl OrderReader {
     }
 }
 
+/// Reads the records that the exports show beside these orders.
+pub(in crate::organizer) async fn load_details(
+    selling: &SalesService,
+    orders: Vec<Order>,
+) -> Result<Vec<ExportedOrder>, Problem> {
+    let ids: Vec<OrderId> = orders.iter().map(|order| order.id).collect();
+    let without_details = |order: Order| ExportedOrder {
+        refunds_owed: -order.balance(PostingAccount::Owed),
+        order,
+        used: None,
+        payments: Vec::new(),
+        settled_rounding: 0,
+        campaign: None,
+        attendees: Attendees::default(),
+    };
+    let mut batch: Vec<ExportedOrder> = orders.into_iter().map(without_details).collect();
+    let mut result = add_details(selling.replica(), &mut batch).await;
+    if matches!(result, Err(Failure::Moved { .. })) {
+        // The venues of one query are no longer in the same group.
+        result = add_details(selling.replica(), &mut batch).await;
+    }
+    result?;
+    let records = RemoteRecords::fetch(selling.replica(), &ids).await?;
+    for exported in &mut batch {
+        exported.attendees = records.attendees(selling, &exported.order)?;
+    }
+    add_purchase_amounts(selling, &records, &mut batch)?;
+    Ok(batch)
+}
+
 /// Counts each unpaid refund for the order that granted it, instead of the one that has the payment, and reads the rounding
 /// of settlements. Only the purchase has those amounts.
 fn add_purchase_amounts(
-    app: &App,
+    selling: &SalesService,
     records: &RemoteRecords,
     batch: &mut [ExportedOrder],
 ) -> Result<(), Failure> {
@@ -137,7 +147,7 @@ fn add_purchase_amounts(
     for exported in
         batch.iter_mut().filter(|exported| exported.order.may_share_refunds() || has_later_cash(exported))
     {
-        let view = records.purchase_view(&app.selling, &exported.order)?;
+        let view = records.purchase_view(selling, &exported.order)?;
         exported.settled_rounding = view.account().map_or(0, |account| account.cash_rounding);
         if exported.order.may_share_refunds() {
             let refunds = owed_refunds(view.orders());

@@ -107,8 +107,12 @@ impl Spreadsheet {
         self.stream_with(Vec::new(), format, batches)
     }
 
+    pub(in crate::organizer) fn header_row(self, more_columns: Row) -> Row {
+        self.columns.iter().copied().map(Cell::text).chain(more_columns).collect()
+    }
+
     fn stream_with(self, more_columns: Row, format: Format, batches: RowBatches) -> Response {
-        let header_row: Row = self.columns.iter().copied().map(Cell::text).chain(more_columns).collect();
+        let header_row = self.header_row(more_columns);
         match format {
             Format::Csv => {
                 let head = with_byte_order_mark(&format_csv(&[header_row]));
@@ -167,7 +171,7 @@ fn download(file_name: &str, content_type: &str, body: Body) -> Response {
     (headers, body).into_response()
 }
 
-fn format_csv(rows: &[Row]) -> String {
+pub(in crate::organizer) fn format_csv(rows: &[Row]) -> String {
     let mut text = String::new();
     for row in rows {
         text.push_str(&row.iter().map(Cell::to_csv_field).collect::<Vec<_>>().join(","));
