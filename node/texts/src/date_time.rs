@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::sync::LazyLock;
 
 use icu_calendar::{Date, Gregorian};
 use icu_datetime::fieldsets::{self, zone};
@@ -15,6 +14,8 @@ use marquee_ledger::card_products::UNDATED_MS;
 
 use super::Texts;
 use super::language::Language;
+use crate::locale::Locale;
+use crate::numbers::icu_locale;
 
 /// An instant in the formats that pages use.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -52,8 +53,8 @@ impl FormattedTime {
 
 type DateFormatter<F> = FixedCalendarDateTimeFormatter<Gregorian, F>;
 
-/// The date and time formatters of a language.
-struct DateTimeFormatters {
+/// The date and time formatters of a locale.
+pub(crate) struct DateTimeFormatters {
     text: DateFormatter<fieldsets::MDET>,
     text_with_year: DateFormatter<fieldsets::YMDET>,
     date: DateFormatter<fieldsets::MDE>,
@@ -64,12 +65,9 @@ struct DateTimeFormatters {
     zone: NoCalendarFormatter<zone::SpecificShort>,
 }
 
-static FORMATTERS: LazyLock<[DateTimeFormatters; 3]> =
-    LazyLock::new(|| Language::ALL.map(DateTimeFormatters::new));
-
 impl DateTimeFormatters {
-    fn new(language: Language) -> Self {
-        let locale = || language.locale().into();
+    pub(crate) fn new(tag: &str) -> Self {
+        let locale = || icu_locale(tag).into();
         // The data is compiled in, and falls back to the root locale.
         let there = "formats of dates are compiled in";
         Self {
@@ -92,7 +90,7 @@ const RECENT_TIMES_MAX: usize = 64;
 #[derive(PartialEq, Eq)]
 struct TimeKey {
     at_ms: u64,
-    language: Language,
+    locale: Locale,
     current_year: i16,
     zone: TimeZone,
 }
@@ -112,7 +110,7 @@ impl Texts {
             return FormattedTime { date: text.clone(), text, ..FormattedTime::default() };
         }
         let current_year = to_zoned(now_ms, zone).year();
-        let key = TimeKey { at_ms, language: self.language(), current_year, zone: zone.clone() };
+        let key = TimeKey { at_ms, locale: self.locale(), current_year, zone: zone.clone() };
         RECENT_TIMES.with_borrow_mut(|recent| {
             if let Some((_key, time)) = recent.iter().find(|(known, _time)| *known == key) {
                 return time.clone();
@@ -127,7 +125,7 @@ impl Texts {
     fn format_time_uncached(self, at_ms: u64, zone: &TimeZone, current_year: i16) -> FormattedTime {
         let at = to_zoned(at_ms, zone);
         let is_this_year = at.year() == current_year;
-        let formats = &FORMATTERS[self.language().index()];
+        let formats = &self.locale().data().dates;
         let shown = to_icu_date_time(&at);
         let zone = self.zone_abbreviation(&at);
         let text = match is_this_year {
@@ -153,7 +151,7 @@ impl Texts {
     /// Returns the zone's abbreviation in this language, such as `EST` or `MEZ`, or "local time" if there is
     /// none.
     fn zone_abbreviation(self, at: &ZonedDateTime) -> String {
-        let formats = &FORMATTERS[self.language().index()];
+        let formats = &self.locale().data().dates;
         let known = at.time_zone().iana_name().map(|name| IanaParser::new().parse(name));
         let Some(known) = known.filter(|known| *known != KnownZone::UNKNOWN) else {
             return at.strftime("%Z").to_string();
@@ -167,7 +165,7 @@ impl Texts {
         }
         // English readers know the abbreviations of the time zone database.
         let abbreviation = at.strftime("%Z").to_string();
-        if self.language() == Language::English && is_name(&abbreviation) {
+        if self.locale().is_english() && is_name(&abbreviation) {
             return abbreviation;
         }
         // Fall back to "local time". The city in a time zone's name is rarely the venue's city.
@@ -213,7 +211,7 @@ mod tests {
 
     #[test]
     fn cached_times_depend_on_language_zone_and_current_year() {
-        for texts in Language::ALL.map(Texts::for_language) {
+        for texts in Locale::all().map(Texts::for_locale) {
             for name in ["America/New_York", "Europe/Berlin", "America/New_York"] {
                 let zone = TimeZone::get(name).unwrap();
                 for (now_ms, year) in [(NOW_MS, 2025), (1_700_000_000_000, 2023)] {
@@ -239,6 +237,8 @@ mod tests {
         assert_eq!(german.date, "Freitag, 5. Dezember");
         let spanish = format_start(Language::Spanish, "America/New_York", NOW_MS);
         assert_eq!(spanish.text, "vie, 5 dic, 19:30 hora local");
+        let date = |tag| Texts::for_tag(tag).format_time(START_MS, &TimeZone::UTC, NOW_MS).date;
+        assert_eq!(["fr", "pt-BR"].map(date), ["samedi 6 décembre", "sábado, 6 de dezembro"]);
     }
 
     #[test]

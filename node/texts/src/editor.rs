@@ -9,10 +9,11 @@ use serde_json::json;
 
 use super::js_modules::script_messages;
 use super::language::Language;
+use super::locale::Locale;
 use super::used_keys::UsedMessageKeys;
 
 /// File name suffix of the editor's message files.
-const EDITOR_FILE_SUFFIX: &str = "editor.ftl";
+pub(super) const EDITOR_FILE_SUFFIX: &str = "editor.ftl";
 
 /// Generates a language's editor modules as pairs of file name prefix and JavaScript source. `hall-` covers
 /// the initial view of the hall editor, `kills-` that of the page that takes seats off sale, and `tools-`
@@ -23,7 +24,8 @@ pub fn editor_translation_modules(
     kills: &UsedMessageKeys,
     all: &UsedMessageKeys,
 ) -> [(&'static str, String); 3] {
-    let texts = script_messages(language, |file, _key| file.ends_with(EDITOR_FILE_SUFFIX));
+    let locale = Locale::closest_built_in(language.tag());
+    let texts = script_messages(locale.data(), |file, _key| file.ends_with(EDITOR_FILE_SUFFIX));
     let module = |is_part: &dyn Fn(&str) -> bool| {
         let part: BTreeMap<_, _> = texts.iter().filter(|(key, _text)| is_part(key)).collect();
         format!("export default {};\n", json!(part))

@@ -1,10 +1,11 @@
-//! The supported languages, and language negotiation.
+//! The complete languages, and language negotiation.
 
 use http::{HeaderMap, header};
-use icu_locale_core::{Locale, locale};
 use unic_langid::LanguageIdentifier;
 
-/// A supported page language.
+use crate::locale::primary_subtag;
+
+/// A language that has every text. Buyers can also read other [`Locale`](crate::Locale)s.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
     /// American English.
@@ -16,7 +17,7 @@ pub enum Language {
 }
 
 impl Language {
-    /// All supported languages.
+    /// All complete languages.
     pub const ALL: [Self; 3] = [Self::English, Self::German, Self::Spanish];
 
     /// Returns the BCP 47 tag, as used in the `lang` attribute.
@@ -52,17 +53,9 @@ impl Language {
 
     /// Returns the `chosen` language, else the first supported one in `Accept-Language`, else English.
     pub fn negotiate(headers: &HeaderMap, chosen: Option<&str>) -> Self {
-        let accepted = headers.get(header::ACCEPT_LANGUAGE).and_then(|accepted| accepted.to_str().ok());
-        chosen
-            .and_then(Self::by_tag)
-            .unwrap_or_else(|| accepted.map_or(Self::English, Self::from_accept_language))
-    }
-
-    fn from_accept_language(header: &str) -> Self {
-        // A typical header has a few dozen bytes, so parse only the start of a longer one.
-        let wanted = accept_language::parse(header.get(..256).unwrap_or(header));
-        let ours = |tag: &String| Self::by_tag(tag.split('-').next().unwrap_or_default());
-        wanted.iter().find_map(ours).unwrap_or(Self::English)
+        let ours = |tag: &str| Self::by_tag(primary_subtag(tag));
+        let accepted = || accepted_tags(headers).iter().find_map(|tag| ours(tag));
+        chosen.and_then(ours).or_else(accepted).unwrap_or(Self::English)
     }
 
     pub(super) const fn index(self) -> usize {
@@ -72,27 +65,20 @@ impl Language {
             Self::Spanish => 2,
         }
     }
+}
 
-    pub(super) fn identifier(self) -> LanguageIdentifier {
-        // The tags above are well formed.
-        self.tag().parse().expect("a language's tag")
-    }
-
-    pub(super) const fn locale(self) -> Locale {
-        match self {
-            Self::English => locale!("en"),
-            Self::German => locale!("de"),
-            Self::Spanish => locale!("es"),
-        }
-    }
+/// Returns the tags of `Accept-Language`, most preferred first.
+pub(super) fn accepted_tags(headers: &HeaderMap) -> Vec<String> {
+    let header = headers.get(header::ACCEPT_LANGUAGE).and_then(|accepted| accepted.to_str().ok());
+    // A typical header has a few dozen bytes, so parse only the start of a longer one.
+    header.map(|header| accept_language::parse(header.get(..256).unwrap_or(header))).unwrap_or_default()
 }
 
 /// Returns the region of the browser's first language. Later languages are ignored, because browsers add
 /// `en-US` everywhere.
 pub(super) fn browser_country(headers: &HeaderMap) -> Option<[u8; 2]> {
-    let header = headers.get(header::ACCEPT_LANGUAGE)?.to_str().ok()?;
-    let tags = accept_language::parse(header.get(..256).unwrap_or(header));
-    let tags: Vec<LanguageIdentifier> = tags.iter().filter_map(|tag| tag.parse().ok()).collect();
+    let tags: Vec<LanguageIdentifier> =
+        accepted_tags(headers).iter().filter_map(|tag| tag.parse().ok()).collect();
     let first = tags.first()?.language;
     let region = tags.iter().filter(|tag| tag.language == first).find_map(|tag| tag.region);
     match (region, first.as_str()) {

@@ -1,45 +1,56 @@
 //! Translations and locale-aware formatting.
 //!
-//! Texts are Fluent messages in `languages/<language>/*.ftl`, with one file per area of the site. All files
-//! of a language form one bundle, which is built once. Templates call `frame.t("key")`, Rust code calls
-//! `visit.texts().t("key")`, and scripts import `assets/texts.js`. A missing translation falls back to
-//! English, and a missing English message is shown as its key. The `translation_tests` in the pages crate
-//! ensure that neither happens.
+//! Texts are Fluent messages in `languages/<tag>/*.ftl`, with one file per area of the site. Templates call
+//! `frame.t("key")`, Rust code calls `visit.texts().t("key")`, and scripts import `assets/texts.js`. A missing
+//! translation falls back to English, and a missing English message is shown as its key.
+//!
+//! A [`Language`] has every message, which the `translation_tests` in the pages crate ensure. A [`Locale`] is any
+//! language for buyers: one of those, another folder, or one from the [operator's directory](install_languages).
+//! Pass on a buyer's `Locale` or its tag, because its `Language` is only a stand-in.
 //!
 //! Numbers, money, times and lists are formatted with the Unicode locale data (CLDR). Browsers use the same
 //! data, so server-rendered and script-rendered values look alike.
 //!
-//! To add a language, add a folder with every message of `en`, and a variant of [`Language`].
-//!
 //! **Architecture invariant**: only pages, e-mails and printouts are translated. The API, logs and
 //! machine-readable formats (calendars, feeds, structured data) use English or the event's own language.
 
-mod bundles;
+mod check;
 mod compat;
+mod coverage;
 pub mod currency;
 mod date_time;
 mod editor;
 mod js_modules;
 mod language;
+mod locale;
+mod message_files;
+mod money_format;
 mod numbers;
+mod registry;
 mod used_keys;
 
 use std::borrow::Cow;
 use std::fmt::Display;
 
+use fluent_bundle::FluentArgs as MessageArguments;
+
 #[doc(hidden)]
 pub use crate::compat::*;
-pub use bundles::message_files;
-use bundles::{MessageArguments, bundle_for, text_argument};
+pub use check::Finding;
+pub use coverage::{Coverage, LanguageReport, built_in_source, check_languages};
 pub use date_time::FormattedTime;
 pub use editor::editor_translation_modules;
 pub use js_modules::page_translation_modules;
 pub use language::Language;
+pub use locale::Locale;
+pub use message_files::message_files;
+pub use registry::install_languages;
+use registry::text_argument;
 pub use used_keys::UsedMessageKeys;
 
-/// Translates and formats for one language and, if known, the reader's country.
+/// Translates and formats for one locale and, if known, the reader's country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Texts(Language, Option<[u8; 2]>);
+pub struct Texts(Locale, Option<[u8; 2]>);
 
 /// A message split around the span marked with `[` and `]`, which becomes a link.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,7 +67,19 @@ impl Texts {
     /// Returns the translations for a language.
     #[must_use]
     pub const fn for_language(language: Language) -> Self {
-        Self(language, None)
+        Self::for_locale(Locale::for_language(language))
+    }
+
+    /// Returns the translations for a locale.
+    #[must_use]
+    pub const fn for_locale(locale: Locale) -> Self {
+        Self(locale, None)
+    }
+
+    /// Returns the translations that are [closest](Locale::closest) to a stored language tag.
+    #[must_use]
+    pub fn for_tag(tag: &str) -> Self {
+        Self::for_locale(Locale::closest(tag))
     }
 
     /// Sets the reader's country from a request's headers. It determines the unit of distances.
@@ -71,10 +94,22 @@ impl Texts {
         std::str::from_utf8(self.1.as_ref()?).ok()
     }
 
-    /// Returns the language.
+    /// Returns the complete language that stands in for the locale.
     #[must_use]
     pub const fn language(self) -> Language {
+        self.0.language()
+    }
+
+    /// Returns the locale.
+    #[must_use]
+    pub const fn locale(self) -> Locale {
         self.0
+    }
+
+    /// Returns the locale's BCP 47 tag, for `lang` attributes and for records that cause e-mails.
+    #[must_use]
+    pub const fn tag(self) -> &'static str {
+        self.0.tag()
     }
 
     /// Formats a message without arguments.
@@ -166,14 +201,11 @@ impl Texts {
 
     /// Formats a message, or returns `None` if the key does not exist.
     pub fn try_translate(self, key: &str) -> Option<String> {
-        let has = |language| bundle_for(language).has_message(key);
-        (has(self.0) || has(Language::English)).then(|| self.format_message(key, &MessageArguments::new()))
+        self.0.data().format(key, &MessageArguments::new())
     }
 
     fn format_message(self, key: &str, arguments: &MessageArguments<'_>) -> String {
-        bundles::format_message(self.0, key, arguments)
-            .or_else(|| bundles::format_message(Language::English, key, arguments))
-            .unwrap_or_else(|| key.to_owned())
+        self.0.data().format(key, arguments).unwrap_or_else(|| key.to_owned())
     }
 }
 

@@ -1,7 +1,5 @@
 //! Locale-aware formatting of numbers, money, lists and distances.
 
-use std::sync::LazyLock;
-
 use icu_decimal::DecimalFormatter;
 use icu_decimal::input::Decimal;
 use icu_decimal::options::DecimalFormatterOptions;
@@ -10,40 +8,47 @@ use icu_list::options::ListFormatterOptions;
 use marquee_ledger::Currency;
 
 use super::Texts;
-use super::language::Language;
 use crate::currency::decimal_places;
+use crate::money_format::MoneyFormat;
 
-const NO_BREAK_SPACE: char = '\u{a0}';
-
-static DECIMAL_FORMATTERS: LazyLock<[DecimalFormatter; 3]> = LazyLock::new(|| {
-    Language::ALL.map(|language| {
-        let made = DecimalFormatter::try_new(language.locale().into(), DecimalFormatterOptions::default());
-        // The data is compiled in, and falls back to the root locale.
-        made.expect("number formats are compiled in")
-    })
-});
-
-static LIST_FORMATTERS: LazyLock<[ListFormatter; 3]> = LazyLock::new(|| {
-    Language::ALL.map(|language| {
-        let made = ListFormatter::try_new_and(language.locale().into(), ListFormatterOptions::default());
-        // The data is compiled in, and falls back to the root locale.
-        made.expect("list formats are compiled in")
-    })
-});
-
-/// Formats an integer with digit grouping, such as `1,200` or `1.200`.
-pub(super) fn format_grouped(language: Language, number: i64) -> String {
-    format_decimal(language, &Decimal::from(number))
+/// The number, money and list formatters of a locale.
+pub(crate) struct NumberFormatters {
+    decimal: DecimalFormatter,
+    list: ListFormatter,
+    money: MoneyFormat,
 }
 
-fn format_decimal(language: Language, number: &Decimal) -> String {
-    DECIMAL_FORMATTERS[language.index()].format(number).to_string()
+impl NumberFormatters {
+    pub(crate) fn new(tag: &str) -> Self {
+        let locale = icu_locale(tag);
+        // The data is compiled in, and falls back to the root locale.
+        let decimal = DecimalFormatter::try_new((&locale).into(), DecimalFormatterOptions::default());
+        let list = ListFormatter::try_new_and((&locale).into(), ListFormatterOptions::default());
+        Self {
+            decimal: decimal.expect("number formats are compiled in"),
+            list: list.expect("list formats are compiled in"),
+            money: MoneyFormat::new(tag),
+        }
+    }
+
+    /// Formats an integer with digit grouping, such as `1,200` or `1.200`.
+    pub(crate) fn grouped(&self, number: i64) -> String {
+        self.format(&Decimal::from(number))
+    }
+
+    fn format(&self, number: &Decimal) -> String {
+        self.decimal.format(number).to_string()
+    }
+}
+
+pub(crate) fn icu_locale(tag: &str) -> icu_locale_core::Locale {
+    tag.parse().unwrap_or(icu_locale_core::Locale::UNKNOWN)
 }
 
 impl Texts {
     /// Formats an integer with digit grouping, such as `1,200`.
     pub fn number(self, number: u64) -> String {
-        format_grouped(self.language(), i64::try_from(number).unwrap_or(i64::MAX))
+        self.numbers().grouped(i64::try_from(number).unwrap_or(i64::MAX))
     }
 
     /// Formats a number with `digits` decimal places, such as `4.3`.
@@ -51,7 +56,7 @@ impl Texts {
         let shifted = (number * 10_f64.powi(digits.into())).round() as i64;
         let mut decimal = Decimal::from(shifted);
         decimal.multiply_pow10(-i16::from(digits));
-        format_decimal(self.language(), &decimal)
+        self.numbers().format(&decimal)
     }
 
     /// Formats an amount in minor units as browsers do, such as `$1,234.50` or `1.234,50 €`.
@@ -60,17 +65,8 @@ impl Texts {
         let digits = decimal_places(code);
         let mut number = Decimal::from(amount.unsigned_abs());
         number.multiply_pow10(-i16::try_from(digits).unwrap_or(0));
-        let number = format_decimal(self.language(), &number);
-        let sign = if amount < 0 { "-" } else { "" };
-        let symbol = currency_symbol(self.language(), code);
-        match self.language() {
-            // A currency code is followed by a space; a symbol is not.
-            Language::English if symbol.ends_with(|letter: char| letter.is_alphabetic()) => {
-                format!("{sign}{symbol}{NO_BREAK_SPACE}{number}")
-            }
-            Language::English => format!("{sign}{symbol}{number}"),
-            Language::German | Language::Spanish => format!("{sign}{number}{NO_BREAK_SPACE}{symbol}"),
-        }
+        let number = self.numbers().format(&number);
+        self.numbers().money.money(&number, amount < 0, code)
     }
 
     /// Formats a price range such as `$20.00 – $45.00`. Returns one price if all are equal, and an empty
@@ -87,7 +83,7 @@ impl Texts {
 
     /// Formats a list, such as `a, b, and c`.
     pub fn list<S: AsRef<str>>(self, items: &[S]) -> String {
-        LIST_FORMATTERS[self.language().index()].format(items.iter().map(AsRef::as_ref)).to_string()
+        self.numbers().list.format(items.iter().map(AsRef::as_ref)).to_string()
     }
 
     /// Formats basis points as a percentage, such as `87.5%`.
@@ -95,11 +91,8 @@ impl Texts {
         let mut number = Decimal::from(basis_points);
         number.multiply_pow10(-2);
         number.absolute.trim_end();
-        let number = format_decimal(self.language(), &number);
-        match self.language() {
-            Language::English => format!("{number}%"),
-            Language::German | Language::Spanish => format!("{number}{NO_BREAK_SPACE}%"),
-        }
+        let number = self.numbers().format(&number);
+        self.numbers().money.percentage(&number)
     }
 
     /// Formats a duration, such as `2 hours`, `10 minutes` or `90 seconds`.
@@ -115,7 +108,7 @@ impl Texts {
     /// pages use the location's `country`.
     #[must_use]
     pub fn prefers_miles(self, country: &str) -> bool {
-        self.country().map_or(self.language() == Language::English && uses_miles(country), uses_miles)
+        self.country().map_or(self.locale().is_english() && uses_miles(country), uses_miles)
     }
 
     /// Formats a distance in the [reader's unit](Self::prefers_miles). `country` is that of the location.
@@ -130,6 +123,10 @@ impl Texts {
             _ => self.with("kilometres-away", "distance", self.decimal(km, u8::from(km < 10.0))),
         }
     }
+
+    fn numbers(self) -> &'static NumberFormatters {
+        &self.locale().data().numbers
+    }
 }
 
 const KM_PER_MILE: f64 = 1.609_344;
@@ -139,51 +136,12 @@ fn uses_miles(country: &str) -> bool {
     matches!(country, "US" | "GB")
 }
 
-/// Returns a currency's symbol in a language according to CLDR, or its code if it has none.
-fn currency_symbol(language: Language, code: &str) -> &str {
-    let symbols: &[(&str, &str)] = match language {
-        Language::English => &[
-            ("USD", "$"),
-            ("JPY", "¥"),
-            ("CAD", "CA$"),
-            ("AUD", "A$"),
-            ("NZD", "NZ$"),
-            ("MXN", "MX$"),
-            ("HKD", "HK$"),
-            ("TWD", "NT$"),
-            ("CNY", "CN¥"),
-            ("KRW", "₩"),
-            ("PHP", "₱"),
-        ],
-        Language::German => &[
-            ("USD", "$"),
-            ("JPY", "¥"),
-            ("CAD", "CA$"),
-            ("AUD", "AU$"),
-            ("NZD", "NZ$"),
-            ("MXN", "MX$"),
-            ("HKD", "HK$"),
-            ("TWD", "NT$"),
-            ("CNY", "CN¥"),
-            ("KRW", "₩"),
-            ("PHP", "₱"),
-        ],
-        Language::Spanish => &[("USD", "US$")],
-    };
-    let everywhere: &[(&str, &str)] = match language {
-        Language::English | Language::German => {
-            &[("EUR", "€"), ("GBP", "£"), ("BRL", "R$"), ("INR", "₹"), ("ILS", "₪"), ("VND", "₫")]
-        }
-        Language::Spanish => &[("EUR", "€"), ("VND", "₫")],
-    };
-    let known = symbols.iter().chain(everywhere).find(|(known, _symbol)| *known == code);
-    known.map_or(code, |(_code, symbol)| symbol)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Language;
 
+    const NO_BREAK_SPACE: char = '\u{a0}';
     const ENGLISH: Texts = Texts::for_language(Language::English);
     const GERMAN: Texts = Texts::for_language(Language::German);
     const SPANISH: Texts = Texts::for_language(Language::Spanish);
@@ -202,6 +160,22 @@ mod tests {
         assert_eq!(written(5, "USD")[0], "$0.05");
         assert_eq!(written(1_005, "KWD"), ["KWD_1.005", "1,005_KWD", "1,005_KWD"]);
         assert_eq!(written(4_500, "CHF")[0], "CHF_45.00");
+    }
+
+    #[test]
+    fn french_and_portuguese_have_their_own_formats() {
+        let written = |tag, code: &str| {
+            let texts = Texts::for_tag(tag);
+            [
+                texts.money(-123_450, code.parse().unwrap()),
+                texts.percentage(8_750),
+                texts.list(&["a", "b", "c"]),
+            ]
+            .map(|text| text.replace([NO_BREAK_SPACE, '\u{202f}'], "_"))
+        };
+        assert_eq!(written("fr", "EUR"), ["-1_234,50_€", "87,5_%", "a, b et c"]);
+        assert_eq!(written("pt-BR", "BRL"), ["-R$_1.234,50", "87,5%", "a, b e c"]);
+        assert!(!Texts::for_tag("fr").prefers_miles("US"));
     }
 
     #[test]

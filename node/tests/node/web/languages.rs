@@ -148,6 +148,78 @@ async fn german_purchase_flow_has_no_english_text() {
 }
 
 #[tokio::test]
+async fn a_french_request_never_changes_what_an_english_reader_gets() {
+    let show = SalesFixture::open().await;
+    // Overload extends the lifetime of cached pages, so the test does not depend on timing.
+    show.house.app.replica.context().load.shed_up_to(Some(WorkClass::Browsing));
+    // These readers have the same country, so only the language tells their pages apart.
+    let readers = [("fr-US", "fr", "Mes réservations"), ("en-US", "en", "My bookings")];
+    for path in
+        ["/".to_owned(), format!("/events/{}", show.event), format!("/performances/{}", show.performance)]
+    {
+        let mut times = Vec::new();
+        for (accepted, tag, link) in readers.repeat(2) {
+            let response = show.get(&path, &[("accept-language", accepted)]).await;
+            let page = body_text(&response);
+            assert!(response.header("cache-control").starts_with("public"), "{path} is cached");
+            assert_eq!(response.header("content-language"), tag);
+            assert!(page.contains(link) && page.contains(&format!("/texts/{tag}.js")), "{path}: {page}");
+            times.push(page.contains(" AM") || page.contains(" PM"));
+        }
+        assert!(!times[0] && (path == "/" || times[1]), "{path}: {times:?}");
+    }
+    show.close().await;
+}
+
+#[tokio::test]
+async fn staff_pages_keep_the_complete_languages() {
+    let show = SalesFixture::open().await;
+    let bearer = show.bearer(ORGANIZER, &[Role::Organizer]);
+    let cookie = format!("marquee_lang=fr; marquee_access={}", bearer.trim_start_matches("Bearer "));
+    let headers = [("cookie", cookie.as_str()), ("accept-language", "fr,de;q=0.5")];
+    for (path, tag) in [("/organizer/events", "de"), ("/till", "de"), ("/door", "de"), ("/help", "fr")] {
+        let page = show.get(path, &headers).await;
+        assert_eq!((page.status.as_u16(), page.header("content-language")), (200, tag), "{path}");
+        assert_eq!(body_text(&page).contains("Français"), tag == "fr", "the menu of {path}");
+    }
+    show.close().await;
+}
+
+#[test]
+fn the_check_names_mistakes_and_reports_coverage() {
+    let directory = tempfile::tempdir().unwrap();
+    let run = |arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_marquee"));
+        let output = command.current_dir(&directory).arg("languages").args(arguments).output().unwrap();
+        (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
+    };
+    let write = |path: &str, text: &[u8]| {
+        let path = directory.path().join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    };
+    write("it/buyers.ftl", run(&["print"]).1.as_bytes());
+    write(".git/config", b"");
+    let (status, text) = run(&["check", "."]);
+    assert!(status == 0 && text.contains("\nit      100%"), "{text}");
+
+    write("nl/a.ftl", b"locale-name = Nederlands\n\nletter-booked = Tickets: { $titel }\n");
+    write("nl/b.ftl", b"help = \xff");
+    write("pt_PT/a.ftl", b"");
+    let (status, text) = run(&["check", ".", "--json"]);
+    let report: Value = serde_json::from_str(&text).unwrap();
+    let findings = report["findings"].as_array().unwrap();
+    let places: Vec<_> = findings.iter().map(|finding| json!([finding["file"], finding["line"]])).collect();
+    assert_eq!(
+        (status, json!(places)),
+        (3, json!([["./nl/b.ftl", 1], ["./pt_PT", null], ["./nl/a.ftl", 3]]))
+    );
+    let dutch = report["languages"].as_array().unwrap().last().unwrap();
+    assert_eq!(json!(dutch["missing"].as_array().unwrap().len() + 1), report["buyer_messages"]);
+    assert_eq!([run(&["check", "nowhere"]).0, run(&["print", "it"]).0], [2, 2]);
+}
+
+#[tokio::test]
 async fn api_errors_are_always_in_english() {
     let house = TestNode::start().await;
     let request =

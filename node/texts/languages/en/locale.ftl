@@ -1,0 +1,2 @@
+# The name of this language in the language menu, in the language itself.
+locale-name = English
