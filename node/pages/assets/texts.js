@@ -5,9 +5,12 @@
 
 export const language = document.documentElement.lang || "en";
 
+/** The language of the built-in modules, and the messages from the operator's files, which only the page's own node knows. */
+const [builtIn, replaced] = JSON.parse(document.getElementById("operator-texts")?.textContent ?? "null") ?? [language];
 const messages = {};
 // Made when they are needed: the first of them takes a phone 50 ms, and most pages' scripts say no number.
-let plurals, numbers;
+let numbers;
+const plurals = {};
 /** In these languages, counts below a million need no formatter: only 1 is singular, and there is at most one separator. */
 const grouping = { en: { separator: ",", from: 1000 }, de: { separator: ".", from: 1000 }, es: { separator: ".", from: 10_000 } }[language];
 const isPlainCount = (/** @type {string | number} */ value) => grouping && /^\d{1,6}$/.test(String(value));
@@ -16,8 +19,8 @@ await learn("");
 
 /** Fetches the texts of a part: `seats-`, `choosing-`, `hall-`, `kills-`, `office-` or `tools-`. Resolves when they can be said. */
 export async function learn(part) {
-  const { default: more } = await import(`./texts/${part}${language}.js`);
-  Object.assign(messages, more);
+  const { default: more } = await import(`./texts/${part}${builtIn}.js`);
+  Object.assign(messages, more, replaced);
 }
 
 /**
@@ -51,9 +54,9 @@ function write(parts, values) {
   if (typeof parts === "string") return parts;
   return parts.map((part) => {
     if (typeof part === "string") return part;
-    const [name, variants] = part;
+    const [name, variants, rules = builtIn] = part;
     const value = values[name];
-    if (variants) return write(variants[value] ?? variants[isPlainCount(value) ? (Number(value) === 1 ? "one" : "other") : (plurals ??= new Intl.PluralRules(language)).select(value)] ?? variants.other, values);
+    if (variants) return write(variants[value] ?? variants[isPlainCount(value) ? (Number(value) === 1 ? "one" : "other") : (plurals[rules] ??= new Intl.PluralRules(rules)).select(value)] ?? variants.other, values);
     return typeof value === "number" ? formatNumber(value) : String(value);
   }).join("");
 }

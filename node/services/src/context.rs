@@ -17,7 +17,7 @@ use marquee_state::accounts::{Claims, Role};
 use marquee_state::keys::SecretKey;
 use marquee_state::levels;
 use marquee_state::organizations::{Capability, Grant, Permission, Refusal, Resource};
-use marquee_texts::Language;
+use marquee_texts::{Language, Locale, Texts};
 
 use crate::accounts::AccountService;
 use crate::accounts::second_factor::{self, ChangeRequest};
@@ -108,7 +108,7 @@ pub struct RequestContext {
     pub ip: IpAddr,
     /// The network that limits and quotas count against; `None` if it is exempt.
     pub network: Option<ClientNetwork>,
-    /// The caller's language.
+    /// The complete language that stands in for the caller's [`locale`](Self::locale).
     pub language: Language,
     /// A guest's access token for an order or a conversation. It is not verified.
     pub token: Option<Secret>,
@@ -116,6 +116,7 @@ pub struct RequestContext {
     pub ticket_token: Option<Secret>,
     /// The seller's host name that received the request; `None` on the platform's hosts.
     pub seller_host: Option<SellerHost>,
+    locale: Locale,
     code: Option<String>,
     is_confirmed: bool,
 }
@@ -142,6 +143,7 @@ impl RequestContext {
             token: None,
             ticket_token: None,
             seller_host: None,
+            locale: Language::English.into(),
             code: None,
             is_confirmed: false,
         }
@@ -156,7 +158,25 @@ impl RequestContext {
     /// Sets the caller's language.
     #[must_use]
     pub fn with_language(self, language: Language) -> Self {
-        Self { language, ..self }
+        self.with_locale(language.into())
+    }
+
+    /// Sets the caller's locale.
+    #[must_use]
+    pub fn with_locale(self, locale: Locale) -> Self {
+        Self { language: locale.language(), locale, ..self }
+    }
+
+    /// Returns the caller's locale, or that of the `language` field if another language was assigned to it.
+    #[must_use]
+    pub fn locale(&self) -> Locale {
+        if self.locale.language() == self.language { self.locale } else { self.language.into() }
+    }
+
+    /// Returns the translations for the caller.
+    #[must_use]
+    pub fn texts(&self) -> Texts {
+        Texts::for_locale(self.locale())
     }
 
     /// Sets the one-time code that [`confirm`](Self::confirm) checks.
@@ -230,7 +250,7 @@ impl RequestContext {
     pub fn email_language(&self) -> String {
         let can_send = self.settings().cluster.mail.is_enabled()
             && self.replica().feature_level() >= levels::EMAIL_VERIFICATION;
-        if can_send { self.language.tag().to_owned() } else { String::new() }
+        if can_send { self.locale().tag().to_owned() } else { String::new() }
     }
 
     /// Returns the caller's account if it may act in a role of the platform.

@@ -8,7 +8,7 @@
 //! - 0: success.
 //! - 1: the command failed, or the cluster is degraded (`cluster status`).
 //! - 2: invalid arguments or configuration.
-//! - 3: a check found problems (`doctor`, `ledger verify`, `mail check`, `backup`).
+//! - 3: a check found problems (`doctor`, `ledger verify`, `languages check`, `mail check`, `backup`).
 //! - 4: a backup lacks a group, or has a copy that may be outdated.
 
 mod account;
@@ -26,6 +26,7 @@ mod gateway;
 mod go_live;
 mod import;
 mod keys;
+mod languages;
 mod ledger;
 mod log_targets;
 mod logging;
@@ -272,6 +273,9 @@ enum Command {
     /// Generate a DKIM key and check e-mail delivery.
     #[command(subcommand)]
     Mail(mail::MailCommand),
+    /// Check an operator's language files, and print the built-in texts.
+    #[command(subcommand)]
+    Languages(languages::LanguagesCommand),
     /// Verify the draw of a waiting room.
     #[command(subcommand)]
     Onsale(onsale::OnsaleCommand),
@@ -714,6 +718,7 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
         Command::Cluster(command) => cluster::run(command),
         Command::Payments(command) => payments::run(command),
         Command::Mail(command) => mail::run(command),
+        Command::Languages(command) => languages::run(command),
         Command::Onsale(command) => onsale::run(command),
         Command::Search(command) => search::run(command),
         Command::Gateway { listen, node, public_url } => gateway::run(listen, node, public_url),

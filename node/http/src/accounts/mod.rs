@@ -17,7 +17,7 @@ use marquee_ledger::AccountId;
 use marquee_services::RequestContext;
 use marquee_services::accounts::{AccountPatch, NewAccount, authentication, use_cases};
 use marquee_state::accounts::{Account, EmailAddress, Password, Role};
-use marquee_texts::Language;
+use marquee_texts::Locale;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;
 use zeroize::Zeroizing;
@@ -154,8 +154,8 @@ impl FromRequestParts<App> for GuestContext {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let Ok(ClientIp(ip)) = ClientIp::from_request_parts(parts, app).await;
-        let language = Language::negotiate(&parts.headers, None);
-        Ok(Self(RequestContext::new(app.clone(), None).with_ip(ip).with_language(language)))
+        let locale = Locale::negotiate(&parts.headers, None);
+        Ok(Self(RequestContext::new(app.clone(), None).with_ip(ip).with_locale(locale)))
     }
 }
 

@@ -16,7 +16,6 @@ use marquee_ledger::PerformanceId;
 use marquee_services::RequestContext;
 use marquee_services::catalog::CatalogWriter;
 use marquee_state::organizations::Grant;
-use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -212,8 +211,7 @@ async fn import_file(
     }
     let mut result = ImportResult::new(outcome, &plan, &checked, &options, preview);
     if options.dry_run {
-        let warnings =
-            writer.package_warnings(Texts::for_language(context.language), plan.performance_updates()).await;
+        let warnings = writer.package_warnings(context.texts(), plan.performance_updates()).await;
         result.notes.extend(warnings.into_iter().map(|detail| ImportRemark {
             line: None,
             pointer: String::new(),

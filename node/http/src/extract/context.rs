@@ -22,7 +22,7 @@ use marquee_services::selling::unpaid_limit::ClientNetwork;
 use marquee_services::selling::wallets::PassComposer;
 use marquee_services::{NodeServices, RequestContext};
 use marquee_state::keys::SecretKey;
-use marquee_texts::Language;
+use marquee_texts::Locale;
 
 use super::{Caller, ClientIp};
 use crate::accounts::second_factor::code_from;
@@ -37,8 +37,8 @@ impl FromRequestParts<App> for RequestContext {
         let caller = Caller::from_request_parts(parts, app).await?;
         let Ok(ClientIp(ip)) = ClientIp::from_request_parts(parts, app).await;
         let headers = &parts.headers;
-        let mut context = app.context(&caller).with_ip(ip).with_code(code_from(headers));
-        context.language = Language::negotiate(headers, None);
+        let locale = Locale::negotiate(headers, None);
+        let mut context = app.context(&caller).with_ip(ip).with_code(code_from(headers)).with_locale(locale);
         context.token = guest_tokens::from_header(headers, X_ORDER_TOKEN);
         context.ticket_token = guest_tokens::from_header(headers, X_TICKET_TOKEN);
         context.seller_host = seller_hosts::from_headers(headers);

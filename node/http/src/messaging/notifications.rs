@@ -8,7 +8,7 @@ use marquee_services::RequestContext;
 pub use marquee_services::messaging::inbox::NotificationCursor;
 use marquee_services::messaging::{inbox, preferences};
 use marquee_state::messages::{HeldTickets, MessageId, MessageSubject, Notification, OptOuts, Topic};
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Locale, Texts};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -115,7 +115,7 @@ async fn list_notifications(
     page: Pagination,
 ) -> Result<axum::Json<NotificationPageBody>, Problem> {
     let by = caller.account()?;
-    let texts = Texts::for_language(Language::negotiate(&headers, None));
+    let texts = Texts::for_locale(Locale::negotiate(&headers, None));
     let (items, last) = inbox::load_page(&app, by.account, page.decode_cursor()?, page.limit)?;
     Ok(axum::Json(NotificationPageBody {
         unread: inbox::unread_count(&app, by.account)?,

@@ -9,7 +9,7 @@ use marquee_state::messages;
 use marquee_state::messages::command::ProfileChange;
 use marquee_state::messages::preferences::{Channel, NotificationKind, Preferences, ReminderLeadTime};
 use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
-use marquee_texts::Language;
+use marquee_texts::Locale;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -63,8 +63,8 @@ impl From<&Preferences> for PreferencesBody {
 }
 
 impl PreferencesBody {
-    fn to_preferences(&self, language: Language) -> Result<Preferences, Problem> {
-        let mut preferences = Preferences { language: language.tag().to_owned(), ..Preferences::default() };
+    fn to_preferences(&self, locale: Locale) -> Result<Preferences, Problem> {
+        let mut preferences = Preferences { language: locale.tag().to_owned(), ..Preferences::default() };
         for (channel, words) in [(Channel::Sms, &self.sms), (Channel::Push, &self.push)] {
             let kinds =
                 parse_enum_names(channel.name(), words, NotificationKind::ALL, NotificationKind::name)?;
@@ -202,7 +202,7 @@ async fn put_preferences(
     context: RequestContext,
     Json(body): Json<PreferencesBody>,
 ) -> Result<axum::Json<PreferencesBody>, Problem> {
-    let chosen = body.to_preferences(context.language)?;
+    let chosen = body.to_preferences(context.locale())?;
     let body = (&chosen).into();
     preferences::update_profile(&context, ProfileChange::Prefer(chosen)).await?;
     Ok(axum::Json(body))

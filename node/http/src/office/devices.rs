@@ -201,12 +201,7 @@ impl TillWorker<'_> {
                 && self.troubles.printer.is_none()
                 && !is_card_payment_pending(app, till, number)?
             {
-                self.troubles.printer = self
-                    .print_receipt(
-                        number,
-                        Texts::for_language(Language::by_tag(&language).unwrap_or(Language::English)),
-                    )
-                    .await?;
+                self.troubles.printer = self.print_receipt(number, Texts::for_tag(&language)).await?;
             }
         }
         Ok(())

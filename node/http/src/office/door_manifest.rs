@@ -287,7 +287,7 @@ impl<'d> Door<'d> {
         let map = &self.shop.map;
         version_of(&(
             env!("CARGO_PKG_VERSION"),
-            self.texts.language().tag(),
+            self.texts.tag(),
             (map.hall, map.version, self.rollback_epoch),
             &self.shop.performance.sale.concessions,
         ))

@@ -169,8 +169,7 @@ async fn send_payment_link(
     let minutes = validate_minutes(form.expires_in_minutes)?;
     let email = form.email.trim().to_owned();
     let request = PaymentLinkRequest::new(id, email, clerk.name, minutes, guest_tokens::new_secret(&key));
-    let (order, is_queued) =
-        phone_orders::send_payment_link(&app, key.key(), request, texts.language().tag()).await?;
+    let (order, is_queued) = phone_orders::send_payment_link(&app, key.key(), request, texts.tag()).await?;
     Ok(axum::Json(PaymentLinkBody::new(&app, id, &order, is_queued)))
 }
 
@@ -197,7 +196,7 @@ async fn send_basket_link(
     let mut basket = TillBasket::new(till, trade, Tender::Card, guest_tokens::new_secret(&key), clerk.name);
     basket.expected = form.expected;
     let (id, order, is_queued) =
-        phone_orders::send_basket_link(&app, key.key(), basket, &email, texts.language().tag()).await?;
+        phone_orders::send_basket_link(&app, key.key(), basket, &email, texts.tag()).await?;
     let link = PaymentLinkBody::new(&app, id, &order, is_queued);
     let reservation = ReservationBody::created(&app, (id, order.reservation, order.hold), texts, &guard)?;
     Ok((StatusCode::CREATED, axum::Json(TillPhoneOrder { reservation, link })))

@@ -192,7 +192,7 @@ fn layout_receipt(
     lines.extend(body.basket.into_iter().flat_map(|basket| basket.signatures).map(PrintoutLine::Code));
     lines.extend(body.signature.map(PrintoutLine::Code).or_else(unsigned));
     lines.retain(|line| !matches!(line, PrintoutLine::Text(text) if text.is_empty()));
-    Ok(ReceiptPrintout { title, language: texts.language().tag().to_owned(), lines })
+    Ok(ReceiptPrintout { title, language: texts.tag().to_owned(), lines })
 }
 
 /// Lists the total of a receipt or its basket, and the means of payment.

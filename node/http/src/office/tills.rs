@@ -295,7 +295,7 @@ pub(super) fn till_buyer(
 ) -> Result<Buyer, Problem> {
     let name = validate_line(name.unwrap_or_default(), "/name", NAME_CHARS_MAX)?;
     let Some(email) = email else { return Ok(Buyer { name, ..Buyer::default() }) };
-    let language = app.selling.order_language(texts.language().tag());
+    let language = app.selling.order_language(texts.tag());
     Ok(Buyer { language, ..validate_contact(email, Some(name))? })
 }
 
@@ -346,7 +346,7 @@ impl TillContext {
         let mut basket =
             TillBasket::new(self.till, form.into_trade(self)?, tender, secret, self.clerk.name.clone());
         basket.permissions = self.clerk.permissions;
-        basket.job = tills::device_job(configured_devices(&self.app, self.till), self.texts.language().tag());
+        basket.job = tills::device_job(configured_devices(&self.app, self.till), self.texts.tag());
         Ok(basket)
     }
 
@@ -375,7 +375,7 @@ impl TillContext {
     ) -> ReceiptResponse {
         let Self { app, till, clerk, key, texts } = self;
         let clerk = Clerk { name: clerk.name, permissions: clerk.permissions };
-        let job = tills::device_job(configured_devices(&app, till), texts.language().tag());
+        let job = tills::device_job(configured_devices(&app, till), texts.tag());
         let result =
             tills::submit_for_pick(&app.replica, key.key(), till, clerk, operation.clone(), job, customer)
                 .await;
@@ -565,10 +565,9 @@ async fn settle_at_till(at: TillContext, Json(form): Json<TillSettlementForm>) -
     };
     let settlement = TillSettlement::new(till, order, form.amount, tender, clerk.name, clerk.permissions);
     let devices = configured_devices(&app, till);
-    let result =
-        tills::submit_settlement(&app.replica, key.key(), settlement, devices, texts.language().tag())
-            .await
-            .map_err(Problem::from);
+    let result = tills::submit_settlement(&app.replica, key.key(), settlement, devices, texts.tag())
+        .await
+        .map_err(Problem::from);
     if result.as_ref().is_err_and(|problem| problem.code() == "permission-required")
         && lacks_refund_consent(&app.replica, form.booking_id)?
     {

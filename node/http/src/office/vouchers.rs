@@ -64,7 +64,7 @@ pub(super) fn card_voucher(
         return Ok(None);
     };
     let title = card_title(&state, texts);
-    let language = texts.language().tag().to_owned();
+    let language = texts.tag().to_owned();
     if !may_print_code(app, till, receipt, clerk)? {
         let lines = vec![
             PrintoutLine::Heading(format!("{title} …{}", state.card.suffix())),

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::http::HeaderMap;
+use axum::response::Response;
 use marquee_cluster::queue::{QueueAnswer, RoomStatus};
 use marquee_ledger::command::{BuyerChange, OrderRequest, Secret};
 use marquee_ledger::documents::Document;
@@ -16,11 +17,12 @@ use marquee_ledger::{
     AccountId, Order, OrderId, OrganizationId, PerformanceId, RequestKey, TicketId, VenueId,
 };
 use marquee_services::selling::permissions::{CallerCredentials, TicketRole};
-use marquee_services::selling::use_cases;
+use marquee_services::selling::use_cases::{self, PassRequest};
 use marquee_texts::Language;
 
 use super::bookings::buyer_change::BuyerChangeForm;
 use super::waitlist_offers::decode_token;
+use super::wallets::apple_pass_download;
 use crate::extract::{Caller, ClientIp};
 use crate::web::rate_limits::ClientNetwork;
 use crate::{App, Problem};
@@ -137,6 +139,22 @@ pub async fn create_google_link(
     language: Language,
 ) -> Result<String, Problem> {
     use_cases::create_google_link(app, ticket, caller, language).await
+}
+pub async fn apple_pass_response(
+    app: &App,
+    ticket: TicketId,
+    credentials: &CallerCredentials,
+    language: Language,
+) -> Result<Response, Problem> {
+    apple_pass_download(app, PassRequest::new(ticket, credentials, language.into())).await
+}
+pub async fn apple_booking_pass_response(
+    app: &App,
+    ticket: TicketId,
+    credentials: &CallerCredentials,
+    language: Language,
+) -> Result<Response, Problem> {
+    apple_pass_download(app, PassRequest::new(ticket, credentials, language.into()).for_booking_page()).await
 }
 pub fn authorize_booking_erasure(
     app: &App,

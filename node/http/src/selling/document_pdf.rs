@@ -132,7 +132,7 @@ fn lay_out(document: &Document, details: Option<&DocumentDetails>) -> ReceiptPri
         lines.push(Rule);
         lines.extend(text_lines(&details.note));
     }
-    ReceiptPrintout { title, language: texts.language().tag().to_owned(), lines }
+    ReceiptPrintout { title, language: texts.tag().to_owned(), lines }
 }
 
 fn amount_lines(texts: Texts, document: &Document, details: Option<&DocumentDetails>) -> Vec<PrintoutLine> {

@@ -126,7 +126,7 @@ pub async fn render_sold_cards(
         }
     }
     let seller = printable_seller(app, order, texts).await?;
-    run_render_job(move || render_cards_pdf(&cards, &seller, texts.language().tag())).await.map(Some)
+    run_render_job(move || render_cards_pdf(&cards, &seller, texts.tag())).await.map(Some)
 }
 
 /// Renders a card with its balance and code, for the staff who have just created that code.
@@ -149,7 +149,7 @@ pub async fn render_issued_card(app: &App, card: &Card, texts: Texts) -> Result<
     let legal =
         app.selling.brand(seller).map(|brand| format_legal_details(texts, &brand)).unwrap_or_default();
     let seller = branded_seller(app, Branding::for_seller(&app.selling, seller), legal).await;
-    run_render_job(move || render_cards_pdf(&[printed], &seller, texts.language().tag())).await
+    run_render_job(move || render_cards_pdf(&[printed], &seller, texts.tag())).await
 }
 
 /// Responds with the PDF of a booking's cards.
@@ -164,7 +164,7 @@ pub async fn cards_pdf_response(
 ) -> Result<Response, Problem> {
     let caller = context.credentials();
     let (stored, _role) = load_authorized_order(app, id, &caller)?;
-    let pdf = render_sold_cards(app, &stored.order, &caller, Texts::for_language(context.language)).await?;
+    let pdf = render_sold_cards(app, &stored.order, &caller, context.texts()).await?;
     let missing = || Problem::new(kinds::NOT_FOUND).detail("the booking has no valid gift card or pass");
     Ok(named_pdf_response(CARDS_FILE_NAME, pdf.ok_or_else(missing)?))
 }

@@ -257,7 +257,7 @@ pub(crate) fn build_ticket_sheet(
             None => brand.name,
         },
         title: texts.with("printed-title", "title", title),
-        language: texts.language().tag().to_owned(),
+        language: texts.tag().to_owned(),
         event: crate::api::display_text::title_with_formats(texts, &showing),
         when: format!("{}, {} {}{night}", start.date, start.time, start.zone),
         when_more: [doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),

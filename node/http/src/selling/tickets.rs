@@ -15,7 +15,6 @@ use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::tickets::tickets_transferred_to;
 use marquee_services::selling::use_cases::{self, Contact};
 use marquee_state::directory::ConfinedOffice;
-use marquee_texts::Texts;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -232,7 +231,7 @@ async fn download_ticket_pdf(
 ) -> Result<Response, Problem> {
     let credentials = context.credentials();
     let (order, index, _role) = use_cases::load_authorized_ticket(&app, id, &credentials)?;
-    let texts = Texts::for_language(context.language);
+    let texts = context.texts();
     ticket_pdf::tickets_pdf_response(&app, &order, Some(index), &credentials, &query, texts).await
 }
 

@@ -20,6 +20,7 @@ pub mod host_names;
 mod idle_connections;
 pub(crate) mod large_bodies;
 pub mod page_cache;
+pub mod page_locale;
 pub mod page_session;
 pub(crate) mod precompressed;
 mod proxy_protocol;

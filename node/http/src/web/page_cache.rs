@@ -22,7 +22,7 @@ use marquee_cluster::load::WorkClass;
 use marquee_ledger::{PackageId, PerformanceId};
 use marquee_state::catalog::program_day;
 use marquee_state::levels;
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Locale, Texts};
 use moka::future::Cache;
 use moka::policy::EvictionPolicy;
 use tokio::time::Instant;
@@ -35,6 +35,7 @@ use crate::selling::queue::has_scheduled_pass;
 use crate::web::cookies;
 use crate::web::csrf;
 use crate::web::group_servers::GroupServer;
+use crate::web::page_locale;
 use crate::web::precompressed::CachedBody;
 use crate::web::request_pipeline::PeerIp;
 use crate::web::seller_hosts::SELLER_HOST_HEADER;
@@ -148,8 +149,8 @@ pub(crate) async fn serve(front: &GroupServer, request: Request) -> ControlFlow<
 
 /// Renders a public page in every language, and so also loads the seat maps and lists that it needs.
 pub async fn warm(front: &GroupServer, path: &str) {
-    for language in Language::ALL {
-        let request = Request::builder().uri(path).header(header::ACCEPT_LANGUAGE, language.tag());
+    for locale in Locale::all() {
+        let request = Request::builder().uri(path).header(header::ACCEPT_LANGUAGE, locale.tag());
         let Ok(request) = request.header(header::ACCEPT_ENCODING, "gzip").body(Body::empty()) else { return };
         let _page = serve(front, request).await;
     }
@@ -309,13 +310,13 @@ impl PageKey {
             entered = cookies::location(headers).map(str::to_owned);
             index_generation = app.finder.generation();
         }
-        let language = Language::negotiate(headers, cookies::get(headers, cookies::LANGUAGE));
-        let texts = Texts::for_language(language).with_browser_country(headers);
+        let locale = page_locale::negotiate(uri.path(), headers);
+        let texts = Texts::for_locale(locale).with_browser_country(headers);
         let catalog_generation = app.replica.catalog_cache().read().generation();
         Some(Self {
             url: url.to_owned(),
             storefront: CanonicalUrl::for_request(app, uri, headers).0,
-            language: language.tag(),
+            language: locale.tag(),
             country: texts.country().map(str::to_owned),
             region,
             location: entered,

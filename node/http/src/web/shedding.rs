@@ -9,7 +9,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use axum::response::{Html, IntoResponse, Response};
 use marquee_cluster::load::{GaugeGuard, LoadShedder, WorkClass};
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Locale, Texts};
 
 use crate::problem::Problem;
 use crate::routing::{Route, Shedding, find_route};
@@ -76,17 +76,17 @@ fn accepts_html(request: &HeaderMap) -> bool {
 
 /// Renders a problem as a page, with the HTML in `head` added to its head.
 fn plain_page(problem: Problem, request: &HeaderMap, head: &str) -> Response {
-    let language = Language::negotiate(request, cookies::get(request, cookies::LANGUAGE));
-    let texts = Texts::for_language(language);
+    let texts = Texts::for_locale(Locale::negotiate(request, cookies::get(request, cookies::LANGUAGE)));
+    let escaped = |key: String| texts.t(&key).replace('&', "&amp;").replace('<', "&lt;");
     let code = problem.code();
-    let title = texts.t(&format!("problem-{code}")).into_owned();
-    let advice = texts.t(&format!("problem-{code}-words")).into_owned();
+    let title = escaped(format!("problem-{code}"));
+    let advice = escaped(format!("problem-{code}-words"));
     let page = format!(
         "<!doctype html><html lang=\"{}\"><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\
          <meta name=\"color-scheme\" content=\"light dark\"><title>{title}</title>{head}\
          <main class=\"narrow stack\" data-code=\"{code}\"><h1>{title}</h1><p>{advice}</p></main></html>",
-        language.tag()
+        texts.tag()
     );
     let (mut parts, _document) = problem.into_response().into_parts();
     parts.headers.remove(header::CONTENT_TYPE);

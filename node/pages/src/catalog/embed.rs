@@ -19,7 +19,7 @@ use marquee_state::catalog::Event;
 use marquee_state::catalog::entity::Venue;
 use marquee_state::catalog::presentation::ImageRole;
 use marquee_state::catalog::query::EventFilter;
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Locale, Texts};
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
@@ -92,8 +92,7 @@ pub(crate) async fn show_embedded_schedule(
     has: IfNoneMatch,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    let language = Language::negotiate(&headers, host.lang.split('-').next());
-    let texts = Texts::for_language(language);
+    let texts = Texts::for_locale(Locale::negotiate(&headers, Some(&host.lang)));
     let (venue, events) = {
         let catalog = app.replica.catalog_cache().read();
         let venue = catalog.venue(id).cloned().ok_or_else(|| Problem::not_found("venue"))?;
@@ -129,7 +128,7 @@ pub(crate) async fn show_embedded_schedule(
     );
     let headers = [
         (header::CONTENT_SECURITY_POLICY, policy.as_str()),
-        (header::CONTENT_LANGUAGE, language.tag()),
+        (header::CONTENT_LANGUAGE, texts.tag()),
         (header::VARY, "accept-language"),
         (header::CACHE_CONTROL, "public, max-age=30"),
     ];

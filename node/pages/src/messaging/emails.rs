@@ -32,7 +32,7 @@ use marquee_state::messages::{
 use marquee_state::organizations::{Capability, Resource};
 use marquee_state::partition::Partition;
 use marquee_state::support::Author;
-use marquee_texts::{Language, Texts};
+use marquee_texts::Texts;
 
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{EmailDates, format_date, format_item};
@@ -116,8 +116,7 @@ impl EmailComposer for MessageComposer {
         message: &'m Message,
     ) -> BoxFuture<'m, Result<Option<EmailWithSender>, ComposeError>> {
         let composed = async {
-            let texts =
-                Texts::for_language(Language::by_tag(&message.draft.language).unwrap_or(Language::English));
+            let texts = Texts::for_tag(&message.draft.language);
             let about = match DecodedSubject::from_draft(&message.draft) {
                 DecodedSubject::Base(about) => about,
                 DecodedSubject::Dismissal(order) => {
@@ -225,7 +224,7 @@ impl MessageComposer {
     }
 
     async fn render_extended(&self, draft: &ExtendedDraft) -> Result<Option<EmailWithSender>, Problem> {
-        let texts = Texts::for_language(Language::by_tag(&draft.language).unwrap_or(Language::English));
+        let texts = Texts::for_tag(&draft.language);
         let content = match &draft.about {
             ExtendedSubject::PaymentLink(id) => compose_payment_link(&self.0, texts, *id, &draft.to).await?,
             ExtendedSubject::RenewalInvitation(package, id)
@@ -551,7 +550,7 @@ pub(super) fn buyer_credentials(order: &Order) -> CallerCredentials {
 impl EmailContent {
     pub(crate) fn with_title(texts: Texts, title: String) -> Self {
         Self {
-            language: texts.language().tag(),
+            language: texts.tag(),
             subject: title.clone(),
             headline: title,
             paragraphs: Vec::new(),
@@ -572,9 +571,7 @@ impl EmailContent {
 
     /// Returns the label of the unsubscribe link.
     fn unsubscribe_label(&self) -> String {
-        Texts::for_language(Language::by_tag(self.language).unwrap_or(Language::English))
-            .t("letter-stop")
-            .into_owned()
+        Texts::for_tag(self.language).t("letter-stop").into_owned()
     }
 
     /// Renders the plain-text part.

@@ -72,7 +72,7 @@ pub(crate) async fn save_preferences(
             .into_iter()
             .filter(|lead| posted.form.contains_key(lead.name()))
             .collect(),
-        language: page_context.texts().language().tag().to_owned(),
+        language: page_context.texts().tag().to_owned(),
     };
     preferences::update_profile(&page_context.context(), ProfileChange::Prefer(chosen)).await?;
     Ok(redirect_to(SAVED_REDIRECT_PATH))

@@ -11,7 +11,7 @@ use marquee_services::messaging::sms_and_push::SmsPushComposer;
 use marquee_state::messages::preferences::Channel;
 use marquee_state::messages::sms_push::{PhoneMessage, PhoneMessageContent, PhoneProfile};
 use marquee_state::messages::{MessageSubject, NotificationContent};
-use marquee_texts::{Language, Texts};
+use marquee_texts::Texts;
 use marquee_webhooks::RelayMessage;
 
 use crate::messaging::emails::MessageComposer;
@@ -31,8 +31,7 @@ impl SmsPushComposer for MessageComposer {
         profile: &PhoneProfile,
     ) -> Result<Option<RelayMessage>, ComposeError> {
         let app = &self.0;
-        let language = Language::by_tag(&profile.preferences.language).unwrap_or(Language::English);
-        let texts = Texts::for_language(language);
+        let texts = Texts::for_tag(&profile.preferences.language);
         let (number, said) = match &message.content {
             PhoneMessageContent::Code => {
                 let pending = profile.phone.pending_code(app.replica.now_ms());
@@ -80,7 +79,7 @@ impl SmsPushComposer for MessageComposer {
                 parts.map(String::as_str).collect::<Vec<_>>().join("\n")
             }
         };
-        let (account_id, kind, language) = (message.account.to_string(), said.kind, language.tag());
+        let (account_id, kind, language) = (message.account.to_string(), said.kind, texts.tag());
         Ok(Some(RelayMessage { account_id, to, kind, language, title, text, url }))
     }
 }

@@ -66,7 +66,7 @@ pub(crate) async fn show_till(
     );
     let headers = [
         (header::CONTENT_SECURITY_POLICY, policy.as_str()),
-        (header::CONTENT_LANGUAGE, language.tag()),
+        (header::CONTENT_LANGUAGE, page.texts.tag()),
         (header::CACHE_CONTROL, "no-store"),
     ];
     Ok((headers, Html(render_template(&page)?)).into_response())

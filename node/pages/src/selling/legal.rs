@@ -13,7 +13,7 @@ use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::OrganizationId;
 use marquee_services::selling::branding::Brand;
-use marquee_texts::Language;
+use marquee_texts::Locale;
 
 use crate::web::markdown;
 use crate::web::visit::{NavItem, PageContext, PageLayout};
@@ -49,8 +49,8 @@ impl LegalDocument {
         }
     }
 
-    fn file_name(self, language: Option<Language>) -> String {
-        let language = language.map_or_else(String::new, |language| format!(".{}", language.tag()));
+    fn file_name(self, locale: Option<Locale>) -> String {
+        let language = locale.map_or_else(String::new, |locale| format!(".{}", locale.tag()));
         format!("{}{language}.md", self.file_stem())
     }
 }
@@ -68,9 +68,9 @@ pub fn missing_settings(seller: &Seller) -> Vec<String> {
             missing.push(document.file_name(None));
             continue;
         };
-        for language in std::iter::once(None).chain(Language::ALL.iter().copied().map(Some)) {
-            let path = folder.join(document.file_name(language));
-            if (language.is_none() && !path.exists()) || has_placeholder(&path) {
+        for locale in std::iter::once(None).chain(Locale::all().map(Some)) {
+            let path = folder.join(document.file_name(locale));
+            if (locale.is_none() && !path.exists()) || has_placeholder(&path) {
                 missing.push(path.display().to_string());
             }
         }
@@ -147,13 +147,17 @@ pub(crate) async fn show_imprint(page_context: PageContext) -> Result<Response, 
 async fn show_legal_page(page_context: PageContext, subject: LegalDocument) -> Result<Response, Problem> {
     let texts = page_context.texts();
     let seller = &page_context.app.settings().cluster.seller;
-    let written = match &seller.pages {
-        Some(folder) => match read_markdown_file(folder, &subject.file_name(Some(texts.language()))).await {
-            Some(text) => Some(text),
-            None => read_markdown_file(folder, &subject.file_name(None)).await,
-        },
-        None => None,
-    };
+    let mut written = None;
+    if let Some(folder) = &seller.pages {
+        // A regional variant such as `de-CH` also accepts its language's file.
+        let parent = texts.tag().split_once('-').and_then(|(language, _region)| Locale::by_tag(language));
+        for locale in std::iter::once(texts.locale()).chain(parent).map(Some).chain([None]) {
+            written = read_markdown_file(folder, &subject.file_name(locale)).await;
+            if written.is_some() {
+                break;
+            }
+        }
+    }
     page_context.render(&LegalPage {
         frame: page_context.layout(NavItem::Elsewhere),
         title: texts.t(subject.file_stem()).into_owned(),

@@ -9,11 +9,11 @@ use std::borrow::Cow;
 use axum::extract::Path;
 use axum::response::Response;
 use marquee_config::WalletKind;
-use marquee_http::{Problem, kinds, selling::wallets};
+use marquee_http::{App, Problem, kinds, selling::wallets};
 use marquee_ledger::{OrderId, TicketId};
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::remote_records::RemoteRecords;
-use marquee_services::selling::use_cases;
+use marquee_services::selling::use_cases::{self, PassRequest};
 use marquee_services::selling::wallets::fetch_orders;
 
 use crate::web::visit::{PageContext, redirect_to};
@@ -43,14 +43,12 @@ pub(crate) async fn add_from_ticket_page(
 ) -> Result<Response, Problem> {
     let ticket = ticket.parse().map_err(|_no_id| Problem::not_found("ticket"))?;
     let credentials = page_context.credentials();
-    let language = page_context.texts().language();
-    match wallet.as_str() {
-        "apple" => wallets::apple_pass_response(&page_context.app, ticket, &credentials, language).await,
-        "google" => Ok(redirect_to(
-            &use_cases::create_google_link(&page_context.app, ticket, &credentials, language).await?,
-        )),
-        _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
-    }
+    add_pass(
+        &page_context.app,
+        &wallet,
+        PassRequest::new(ticket, &credentials, page_context.texts().locale()),
+    )
+    .await
 }
 
 /// Adds the code that the booking page shows for a ticket, which may be a series barcode.
@@ -62,14 +60,14 @@ pub(crate) async fn add_from_booking_page(
     let ticket = ticket.parse().ok().filter(|ticket: &TicketId| order.parse().ok() == Some(ticket.order()));
     let ticket = ticket.ok_or_else(|| Problem::not_found("ticket"))?;
     let credentials = order_credentials(&page_context, ticket.order()).await?;
-    let language = page_context.texts().language();
-    match wallet.as_str() {
-        "apple" => wallets::apple_booking_pass_response(app, ticket, &credentials, language).await,
-        "google" => {
-            let (performance, id, pass) =
-                use_cases::build_booking_pass(app, ticket, &credentials, language).await?;
-            Ok(redirect_to(&use_cases::upload_google_pass(app, performance, id, &pass).await?))
-        }
+    let request = PassRequest::new(ticket, &credentials, page_context.texts().locale());
+    add_pass(app, &wallet, request.for_booking_page()).await
+}
+
+async fn add_pass(app: &App, wallet: &str, request: PassRequest<'_>) -> Result<Response, Problem> {
+    match wallet {
+        "apple" => wallets::apple_pass_download(app, request).await,
+        "google" => Ok(redirect_to(&use_cases::save_google_pass(app, request).await?)),
         _others => Err(Problem::new(kinds::WALLET_NOT_OFFERED)),
     }
 }

@@ -19,7 +19,7 @@ use marquee_services::support::use_cases::Side;
 use marquee_services::support::{self, AgentScope, use_cases};
 use marquee_state::accounts::Role;
 use marquee_state::support::{Author, Conversation, ConversationStatus};
-use marquee_texts::{FormattedTime, Language, Texts};
+use marquee_texts::{FormattedTime, Texts};
 use serde::Deserialize;
 
 use super::super::organizer::{PurchaseRow, can_refund, has_remaining_dates};
@@ -45,7 +45,7 @@ struct AgentConversationPage {
     email: String,
     /// Warning that the e-mail address is not verified; empty if it is.
     email_warning: String,
-    language: &'static str,
+    language: String,
     /// Name of the assigned agent.
     assignee: Option<String>,
     is_mine: bool,
@@ -173,8 +173,7 @@ async fn build_page(
         AgentMessageView { kind, who, text: line.text.clone(), at: format_utc_time(page_context, line.at_ms) }
     });
     // Reply in the requester's language.
-    let theirs =
-        Texts::for_language(Language::by_tag(&known.requester.language).unwrap_or(Language::English));
+    let theirs = Texts::for_tag(&known.requester.language);
     let seller = known.event.and_then(|event| {
         marquee_state::organizations::Resource::Event(event)
             .organization(&page_context.app.replica.catalog_cache().read())
@@ -196,7 +195,7 @@ async fn build_page(
         who: requester.clone(),
         email: identity.email.to_string(),
         email_warning: email_warning.map(|key| texts.t(key).into_owned()).unwrap_or_default(),
-        language: theirs.language().native_name(),
+        language: theirs.locale().native_name(),
         assignee: known.assignee.map(name),
         is_mine: known.assignee == Some(by.account),
         can_remove: by.roles.contains(Role::Operator),

@@ -1,7 +1,7 @@
 //! Scripts and images, embedded in the binary and served from content-hashed URLs.
 //!
 //! All assets share one hash, so modules can import each other by relative URL. Translations for scripts are
-//! generated from the node's messages, one module per language. Each asset is stripped of comments and
+//! generated from the built-in messages, one module per language. Each asset is stripped of comments and
 //! compressed once, at the highest level. Style sheets are inlined in the pages ([`crate::web::style_sheets`]).
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +20,7 @@ use marquee_http::extract::{ETag, IfNoneMatch};
 use marquee_http::kinds;
 use marquee_http::web::content_encoding::accepts_encoding;
 use marquee_http::{App, Problem};
-use marquee_texts::{Language, UsedMessageKeys, editor_translation_modules, page_translation_modules};
+use marquee_texts::{Language, Locale, UsedMessageKeys, editor_translation_modules};
 use rust_embed::Embed;
 
 use super::{brand_assets, other_releases};
@@ -147,19 +147,23 @@ fn build_translation_modules(by_name: &BTreeMap<String, Asset>) -> Vec<(String, 
     let editor = all(&|name| name.starts_with(EDITOR_DIR));
     let [hall, kills] =
         ["editor/page.js", "editor/kills-page.js"].map(|entry| read(transitive_imports(by_name, entry)));
-    let of = |language: &Language| {
-        let pages = page_translation_modules(*language, &everywhere, &seats);
-        let parts = pages.into_iter().chain(editor_translation_modules(*language, &hall, &kills, &editor));
-        let [_everywhere, (_part, of_door)] = page_translation_modules(*language, &everywhere, &door);
-        let parts = parts.chain([("door-", of_door)]);
-        let [_everywhere, (_part, of_office)] = page_translation_modules(*language, &everywhere, &office);
-        let parts = parts.chain([("office-", of_office)]);
-        let [_everywhere, (_part, of_choosing)] = page_translation_modules(*language, &everywhere, &choosing);
-        let parts = parts.chain([("choosing-", of_choosing)]);
-        let tag = language.tag();
-        parts.map(|(part, module)| (format!("texts/{part}{tag}.js"), module)).collect::<Vec<_>>()
-    };
-    Language::ALL.iter().flat_map(of).collect()
+    let mut modules = Vec::new();
+    for locale in Locale::all_built_in() {
+        let only = |used: &UsedMessageKeys| {
+            let [_everywhere, (_part, module)] = locale.translation_modules(&everywhere, used);
+            module
+        };
+        let mut parts = Vec::from(locale.translation_modules(&everywhere, &seats));
+        parts.push(("choosing-", only(&choosing)));
+        if let Some(language) = Language::by_tag(locale.tag()) {
+            parts.extend(editor_translation_modules(language, &hall, &kills, &editor));
+            parts.extend([("door-", only(&door)), ("office-", only(&office))]);
+        }
+        modules.extend(
+            parts.into_iter().map(|(part, module)| (format!("texts/{part}{}.js", locale.tag()), module)),
+        );
+    }
+    modules
 }
 
 /// Returns the unmodified content of an asset file, or an empty string if it does not exist.

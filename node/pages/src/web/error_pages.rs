@@ -11,7 +11,7 @@ use marquee_http::monitor::ProblemCode;
 use marquee_http::problem::{CommandDisposition, PROBLEM_JSON};
 use marquee_http::{App, Problem, kinds, routes};
 use marquee_state::accounts::roles::StaffRestriction;
-use marquee_texts::{Language, Texts};
+use marquee_texts::Texts;
 use serde::Deserialize;
 
 use crate::web::visit::{NavItem, PageContext, PageLayout};
@@ -92,9 +92,10 @@ impl ProblemText {
         let Some(translated) = texts.try_translate(&format!("problem-{code}")) else {
             // Problems without a translation are rare. Only operators, and organizers who write catalog
             // files, see them.
-            let title = match texts.language() {
-                Language::English => title.to_owned(),
-                Language::German | Language::Spanish => texts.t("problem-other").into_owned(),
+            let title = if texts.locale().is_english() {
+                title.to_owned()
+            } else {
+                texts.t("problem-other").into_owned()
             };
             return Self { title, words: words.to_owned() };
         };
@@ -148,7 +149,7 @@ fn field_error_keys(words: &str) -> impl Iterator<Item = &'static str> {
 fn translate_search_error(texts: Texts, words: &str) -> ProblemText {
     let (parameter, detail) = words.split_once(": ").unwrap_or(("", words));
     let title = texts.t("problem-search").into_owned();
-    if texts.language() != Language::English {
+    if !texts.locale().is_english() {
         let key = match parameter.to_ascii_lowercase().as_str() {
             "place" | "zip" | "city" | "near" => "problem-search-place",
             "from" | "to" => "problem-search-dates",
@@ -291,6 +292,8 @@ fn next_step_link(code: &str, frame: &PageLayout) -> ErrorPageLink {
 
 #[cfg(test)]
 mod tests {
+    use marquee_texts::Language;
+
     use marquee_state::accounts::passwords::InvalidPassword;
     use marquee_state::accounts::{EmailAddress, PersonName, ZipCode};
     use marquee_state::reviews::Stars;

@@ -3,7 +3,7 @@
 use axum::http::header;
 use axum::response::Response;
 use marquee_http::{Problem, web::cookies};
-use marquee_texts::Language;
+use marquee_texts::Locale;
 use serde::Deserialize;
 
 use crate::web::visit::{PageContext, PostedForm, redirect_to, safe_redirect_path};
@@ -22,10 +22,10 @@ pub(crate) async fn set_language(
     page_context: PageContext,
     posted: PostedForm<LanguageForm>,
 ) -> Result<Response, Problem> {
-    let language = Language::by_tag(&posted.form.lang)
+    let locale = Locale::by_tag(&posted.form.lang)
         .ok_or_else(|| Problem::invalid("/lang", "choose one of the languages shown"))?;
     let mut response = redirect_to(safe_redirect_path(&posted.form.back));
-    let cookie = cookies::language_cookie(&page_context.app, language.tag());
+    let cookie = cookies::language_cookie(&page_context.app, locale.tag());
     response.headers_mut().extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
     Ok(response)
 }

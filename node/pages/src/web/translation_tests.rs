@@ -220,6 +220,43 @@ fn every_count_in_an_english_string_has_a_singular() {
     assert!(found.is_empty(), "use `marquee_ledger::plural::counted`: {found:#?}");
 }
 
+/// Expressions that reduce a locale to one of the complete languages.
+const LOCALE_LOSSES: [&str; 6] = [
+    "language().tag()",
+    "context.language",
+    "Language::by_tag(",
+    "Language::negotiate(",
+    ".with_language(",
+    "for_language(texts.language())",
+];
+
+/// The files that use them on purpose: for staff, for invoices, or to keep released functions.
+const COMPLETE_LANGUAGE_FILES: [&str; 8] = [
+    "compat",
+    "http/src/office/fields.rs",
+    "http/src/selling/document_pdf.rs",
+    "http/src/web/page_locale.rs",
+    "services/src/selling/documents.rs",
+    "src/office/till.rs",
+    "src/web/assets.rs",
+    "tests.rs",
+];
+
+#[test]
+fn no_code_loses_a_buyers_locale() {
+    let folders = ["src", "../src", "../http/src", "../payments/src", "../services/src"];
+    let code = folders.into_iter().flat_map(|folder| read_source_files(folder, "rs"));
+    let mut found = Vec::new();
+    for (path, text) in code.chain(read_templates()) {
+        let file = path.strip_prefix(env!("CARGO_MANIFEST_DIR")).unwrap().to_string_lossy();
+        if !COMPLETE_LANGUAGE_FILES.iter().any(|exempt| file.contains(exempt)) {
+            let losses = LOCALE_LOSSES.iter().filter(|loss| text.contains(**loss));
+            found.extend(losses.map(|loss| format!("{file}: {loss}")));
+        }
+    }
+    assert!(found.is_empty(), "use `Locale`, `Texts::tag` or `RequestContext::locale`: {found:#?}");
+}
+
 #[test]
 fn every_key_that_is_used_exists() {
     let english = message_shapes(Language::English);

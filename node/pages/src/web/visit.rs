@@ -20,6 +20,7 @@ use marquee_http::routing::{Caching, Route, RouteFlag, find_route};
 use marquee_http::web::bookings_cookie::ORDER_COOKIE_SECONDS;
 use marquee_http::web::cookies::{self, VisitorId};
 use marquee_http::web::csrf;
+use marquee_http::web::page_locale;
 use marquee_http::web::request_secrets;
 use marquee_http::web::seller_hosts;
 use marquee_http::web::streaming::{self, HeaderFooter};
@@ -35,7 +36,7 @@ use marquee_services::{RequestContext, SellerHost};
 use marquee_state::accounts::{Account, Role};
 use marquee_state::keys::SecretKey;
 use marquee_state::organizations::{Grant, OrganizationId, Permission};
-use marquee_texts::{Countable, Language, LinkedText, Texts};
+use marquee_texts::{Countable, Language, LinkedText, Locale, Texts};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -144,6 +145,8 @@ pub(crate) struct PageLayout {
     /// Path and query of this page, for returning after a detour such as signing in.
     pub(crate) back: String,
     texts: Texts,
+    /// Whether the page exists only in the complete languages.
+    is_staff_page: bool,
 }
 
 /// Translation helpers for templates.
@@ -156,8 +159,14 @@ impl PageLayout {
         self.texts.language()
     }
 
-    pub(crate) fn languages(&self) -> [Language; 3] {
-        Language::ALL
+    /// Returns the entries of the language menu.
+    pub(crate) fn locales(&self) -> Vec<Locale> {
+        if self.is_staff_page { Language::ALL.map(Locale::from).into() } else { Locale::all().collect() }
+    }
+
+    /// Returns the HTML element with the operator's texts for scripts. It is usually empty.
+    pub(crate) fn inline_script_messages(&self) -> &'static str {
+        self.texts.locale().inline_script_messages(self.is_staff_page)
     }
 
     pub(crate) fn t(&self, key: &str) -> Cow<'static, str> {
@@ -250,8 +259,8 @@ pub(crate) enum NavItem {
 impl PageContext {
     /// Returns the visitor as the caller of a use case.
     pub(crate) fn context(&self) -> RequestContext {
-        let mut context = self.app.context(self.caller.caller()).with_ip(self.ip);
-        context.language = self.texts.language();
+        let mut context =
+            self.app.context(self.caller.caller()).with_ip(self.ip).with_locale(self.texts.locale());
         (context.token, context.ticket_token) = (self.order_token, self.ticket_token);
         context.seller_host = self.seller_host().cloned();
         context
@@ -323,6 +332,7 @@ impl PageContext {
             },
             back: self.back.clone(),
             texts: self.texts,
+            is_staff_page: page_locale::is_staff_page(&self.path),
         }
     }
 
@@ -398,7 +408,7 @@ impl PageContext {
     /// Adds the `Content-Language` and `Vary` headers.
     fn with_language_headers(&self, page: impl IntoResponse) -> Response {
         let language = [
-            (header::CONTENT_LANGUAGE, HeaderValue::from_static(self.texts.language().tag())),
+            (header::CONTENT_LANGUAGE, HeaderValue::from_static(self.texts.tag())),
             (header::VARY, HeaderValue::from_static("accept-language, cookie")),
         ];
         (language, page).into_response()
@@ -598,9 +608,9 @@ impl FromRequestParts<App> for PageContext {
         let [order_token, ticket_token, buyer_proof, checkout_proof] =
             [ORDER_COOKIE, TICKET_COOKIE, BUYER_COOKIE, CHECKOUT_COOKIE]
                 .map(|name| cookies::get(&parts.headers, name).and_then(guest_tokens::decode));
-        let language = Language::negotiate(&parts.headers, cookies::get(&parts.headers, cookies::LANGUAGE));
+        let locale = page_locale::negotiate(parts.uri.path(), &parts.headers);
         let back = return_path(&parts.method, &parts.uri, &parts.headers);
-        let texts = Texts::for_language(language).with_browser_country(&parts.headers);
+        let texts = Texts::for_locale(locale).with_browser_country(&parts.headers);
         let csrf = csrf::token(app, &caller);
         let Ok(CanonicalUrl(front)) = CanonicalUrl::from_request_parts(parts, app).await;
         let Ok(ClientIp(ip)) = ClientIp::from_request_parts(parts, app).await;

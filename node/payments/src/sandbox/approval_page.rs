@@ -13,7 +13,7 @@ use axum::{
     response::{Html, IntoResponse, Redirect, Response},
     routing::get,
 };
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Locale, Texts};
 use serde::Deserialize;
 
 use super::{
@@ -166,7 +166,7 @@ pub(super) fn render_notice(texts: Texts, status: StatusCode, title: &str, text:
 
 /// Selects the browser's language. Like a real bank, the page does not know the language chosen in the shop.
 pub(super) fn browser_texts(headers: &HeaderMap) -> Texts {
-    Texts::for_language(Language::negotiate(headers, None))
+    Texts::for_locale(Locale::negotiate(headers, None))
 }
 
 /// Renders a page with security headers. Chrome also applies `form-action` to the *redirect* after a form, so

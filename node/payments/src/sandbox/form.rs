@@ -11,7 +11,7 @@ use axum::{
     response::{Html, IntoResponse, Response},
     routing::get,
 };
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Locale, Texts};
 use serde::Deserialize;
 
 /// A test card offered in the form.
@@ -82,7 +82,7 @@ struct CardForm {
 }
 
 async fn show_card_form(Query(asked): Query<CardFormParams>, headers: HeaderMap) -> Response {
-    let texts = Texts::for_language(Language::negotiate(&headers, asked.lang.as_deref()));
+    let texts = Texts::for_locale(Locale::negotiate(&headers, asked.lang.as_deref()));
     let Ok(html) = (CardForm { texts, cards: TEST_CARDS }).render() else {
         return StatusCode::INTERNAL_SERVER_ERROR.into_response();
     };

@@ -7,7 +7,7 @@
 
 use std::sync::atomic::Ordering;
 
-use marquee_texts::{Language, Texts};
+use marquee_texts::{Locale, Texts};
 use serde::Deserialize;
 
 use super::{
@@ -23,6 +23,9 @@ use crate::{
 
 /// The value of `metadata[page]` on an intent created by a Checkout session.
 pub(super) const CHECKOUT_MARKER: &str = "checkout";
+/// The values of a session's `locale`.
+const CHECKOUT_LOCALES: &str = "bg cs da de el en en-GB es es-419 et fi fil fr fr-CA hr hu id it ja ko lt lv ms mt nb nl \
+    pl pt pt-BR ro ru sk sl sv th tr vi zh zh-HK zh-TW";
 
 /// A Checkout Session.
 #[derive(Debug, Deserialize)]
@@ -54,8 +57,7 @@ impl Stripe {
         let amount = to_stripe(&request.amount)?.to_string();
         let currency = request.amount.currency.to_ascii_lowercase();
         let name = details.map_or(&request.order, |details| &details.title);
-        let language = details.and_then(|details| Language::by_tag(&details.language));
-        let description = details.map(|details| describe(details, language.unwrap_or(Language::English)));
+        let description = details.map(describe);
         let fee = self.application_fee(&request.amount)?;
         let come_back = format!("{}?back=yes", request.return_url);
         let mut form = vec![
@@ -74,9 +76,7 @@ impl Stripe {
         if let Some(description) = &description {
             form.push(("line_items[0][price_data][product_data][description]", description.as_str()));
         }
-        if let Some(language) = language {
-            form.push(("locale", stripe_locale(language)));
-        }
+        form.extend(details.and_then(|details| stripe_locale(&details.language)).map(|tag| ("locale", tag)));
         form.extend(self.description.as_deref().map(|text| ("payment_intent_data[description]", text)));
         form.extend(excluded_method_fields());
         form.extend(fee.as_deref().map(|fee| ("payment_intent_data[application_fee_amount]", fee)));
@@ -176,17 +176,28 @@ impl Stripe {
 }
 
 /// Returns the line below the event's title: the start of the performance and the booking number.
-fn describe(details: &PurchaseDetails, language: Language) -> String {
-    // With 1970 as the current time, the text always includes the year and is the same on every retry.
-    let start = Texts::for_language(language).format_time(details.starts_at_ms, &details.zone, 0);
+fn describe(details: &PurchaseDetails) -> String {
+    // A retry must send the same text from any node and at any time. The built-in texts do not depend on the node, and
+    // with 1970 as the current time, the text always includes the year.
+    let texts = Texts::for_locale(Locale::closest_built_in(&details.language));
+    let start = texts.format_time(details.starts_at_ms, &details.zone, 0);
     format!("{} · {}", start.text, details.booking_number)
 }
 
-/// Returns Checkout's `locale` for a language. Stripe rejects a locale that it does not offer.
-const fn stripe_locale(language: Language) -> &'static str {
-    match language {
-        Language::English => "en",
-        Language::German => "de",
-        Language::Spanish => "es",
+/// Returns Checkout's `locale` for a language tag. Stripe rejects one that it does not offer, and without any it uses
+/// the browser's.
+fn stripe_locale(tag: &str) -> Option<&'static str> {
+    let find = |tag: &str| CHECKOUT_LOCALES.split(' ').find(|offered| *offered == tag);
+    find(tag).or_else(|| find(tag.split_once('-')?.0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_locale_that_stripe_offers_is_sent() {
+        let locales = ["fr", "pt-BR", "de-CH", "cy", ""].map(stripe_locale);
+        assert_eq!(locales, [Some("fr"), Some("pt-BR"), Some("de"), None, None]);
     }
 }

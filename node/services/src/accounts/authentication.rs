@@ -139,7 +139,7 @@ pub async fn revert_email_change(
 pub fn request_recovery(context: &RequestContext, email: &str, is_for_password: bool) -> Result<(), Problem> {
     let to: EmailAddress = email.parse().map_err(|error| Problem::invalid("/email", &format!("{error}")))?;
     context.count_sign_up(context.ip)?;
-    let (replica, language) = (context.replica().clone(), context.language.tag());
+    let (replica, language) = (context.replica().clone(), context.locale().tag());
     let forms = email_variants(email)?.0;
     // Send in the background, so that the response time does not reveal whether the e-mail address is known.
     tokio::spawn(async move {

@@ -71,7 +71,7 @@ pub fn parse_follow_target(kind: &str, id: &str) -> Result<FollowTarget, Problem
 pub fn follower_email_language(context: &RequestContext) -> String {
     let can_send = context.settings().cluster.mail.is_enabled()
         && context.replica().feature_level() >= levels::REMINDERS;
-    if can_send { context.language.tag().to_owned() } else { String::new() }
+    if can_send { context.locale().tag().to_owned() } else { String::new() }
 }
 
 /// Applies an edit to the list named `typed`, which is unvalidated user input.

@@ -87,7 +87,7 @@ pub async fn send_code_from(
     }
     let quotas = Quotas::for_phone_code(context.node(), network, &account, &number);
     let code = (u128::from_be_bytes(random_bytes()) % u128::from(CODE_UPPER_BOUND)) as u32;
-    let language = context.language.tag().to_owned();
+    let language = context.locale().tag().to_owned();
     quotas.enforce(None, update_profile(context, ProfileChange::SendCode { number, code, language })).await
 }
 

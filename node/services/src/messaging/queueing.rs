@@ -22,6 +22,7 @@ use marquee_state::accounts::{EmailAddress, shard_of};
 use marquee_state::messages::command::MESSAGE_BATCH_MAX;
 use marquee_state::messages::{Command, MessageDraft, MessageSubject, NewNotification, Refusal};
 use marquee_state::partition::Partition;
+use marquee_texts::Locale;
 
 use crate::organizations::organization_outlives;
 
@@ -29,10 +30,9 @@ use crate::organizations::organization_outlives;
 pub(crate) const SHARD_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long an unresponsive shard is skipped.
 const UNRESPONSIVE_COOLDOWN: Duration = Duration::from_secs(10);
-/// The language for a recipient who has never been e-mailed.
-const DEFAULT_LANGUAGE: &str = "en";
 
-/// Returns an account's e-mail address and language, or `None` if the account was deleted.
+/// Returns a staff member's e-mail address and language, or `None` if the account was deleted. E-mails to staff
+/// exist only in the complete languages.
 pub(crate) async fn account_contact(
     replica: &Replica,
     id: AccountId,
@@ -40,7 +40,8 @@ pub(crate) async fn account_contact(
     let Some(account) = replica.context().account(replica.id(), id).await? else { return Ok(None) };
     let group = replica.context().owning_group(Partition::Shard(shard_of(&account.email)), replica.id());
     let language = replica.context().query(group, RecipientLanguageQuery(account.email.clone())).await?;
-    Ok(Some((account.email, language.unwrap_or_else(|| DEFAULT_LANGUAGE.to_owned()))))
+    let language = Locale::closest(&language.unwrap_or_default()).language();
+    Ok(Some((account.email, language.tag().to_owned())))
 }
 
 /// Queues each message in the shard of its e-mail address.

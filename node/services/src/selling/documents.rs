@@ -20,6 +20,7 @@ use marquee_ledger::{
 };
 use marquee_replication::DivergenceStatus;
 use marquee_state::levels;
+use marquee_texts::Locale;
 
 use super::hall::HallMap;
 use super::{PerformanceDetails, SalesError, SalesService};
@@ -310,7 +311,8 @@ impl SalesService {
             tax_number: seller.tax_number,
             event: details.event.facts.title.clone(),
             venue: format!("{}, {}", venue.name, venue.city),
-            language: language.to_owned(),
+            // Documents exist only in the complete languages.
+            language: Locale::closest(language).language().tag().to_owned(),
             utc_offset_s: offset_at(self.0.replica.now_ms()),
             supply_utc_offset_s: offset_at(details.supplied_at_ms(order)),
         }

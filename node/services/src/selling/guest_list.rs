@@ -332,7 +332,7 @@ fn to_person(context: &RequestContext, line: &GuestLine) -> Buyer {
     let mut person = Buyer { name: line.name.clone(), ..Buyer::default() };
     if let Ok(email) = line.email.parse::<EmailAddress>() {
         email.as_str().clone_into(&mut person.email);
-        person.language = context.selling().order_language(context.language.tag());
+        person.language = context.selling().order_language(context.locale().tag());
     }
     person
 }

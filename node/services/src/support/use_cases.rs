@@ -68,7 +68,7 @@ pub async fn start_conversation(
     }
     let buyer = Contact::new(question.email, question.name).into_caller(context).await?;
     let email: EmailAddress = buyer.email.parse().map_err(|error| Problem::internal(&error))?;
-    let language = context.language.tag().to_owned();
+    let language = context.locale().tag().to_owned();
     let requester = Requester { account: buyer.account, email, name: buyer.name, language };
     let is_mailed = context.settings().cluster.mail.is_enabled();
     let opening = OpenConversation { requester, secret, subject, order, event: None, text, is_mailed };

@@ -9,6 +9,7 @@ use marquee_config::{
     Encryption, ExtendedSettings, GatewayKind, InvalidSetting, SecretError, SecretSource, Settings,
 };
 use marquee_pages::selling::legal::missing_settings;
+use marquee_texts::check_languages;
 use rustix::fs::{Access, access};
 use tokio_util::sync::CancellationToken;
 
@@ -35,6 +36,7 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
         findings.push(check_file(setting, file));
     }
     findings.extend(target.extended.geoip_database.as_deref().map(check_geoip_database));
+    findings.extend(target.extended.languages.as_deref().map(check_language_files));
     for (setting, source) in secrets(settings, &target.extended) {
         findings.extend(check_secret(settings, &setting, &source));
     }
@@ -71,6 +73,23 @@ fn check_geoip_database(file: &Path) -> Finding {
         Err(error) => Finding::failed(
             format!("dns.geoip_database: {}: {error}", file.display()),
             "download a city-level MMDB file, unpack it, and let the node's user read it",
+        ),
+    }
+}
+
+fn check_language_files(directory: &Path) -> Finding {
+    let path = directory.display();
+    match check_languages(Some(directory)) {
+        Ok(report) => match report.findings.iter().find(|finding| finding.is_error) {
+            Some(first) => Finding::warning(
+                format!("node.languages: {first}"),
+                format!("run `marquee languages check {path}`"),
+            ),
+            None => Finding::ok(format!("node.languages: {path} is valid")),
+        },
+        Err(error) => Finding::failed(
+            format!("node.languages: cannot read {path}: {error}"),
+            "create the directory, and let the node's user read it",
         ),
     }
 }

@@ -38,7 +38,6 @@ use marquee_services::selling::use_cases::{self, ActingAs, Contact, OrderInput, 
 pub(crate) use marquee_services::selling::use_cases::{
     NAME_CHARS_MAX, REASON_CHARS_MAX, load_authorized_order, validate_contact, validate_line,
 };
-use marquee_texts::Texts;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -465,7 +464,7 @@ async fn download_tickets_pdf(
     context: RequestContext,
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
-    let (credentials, texts) = (context.credentials(), Texts::for_language(context.language));
+    let (credentials, texts) = (context.credentials(), context.texts());
     let (stored, _role) = load_authorized_order(&app, id, &credentials)?;
     ticket_pdf::tickets_pdf_response(&app, &stored.order, None, &credentials, &query, texts).await
 }

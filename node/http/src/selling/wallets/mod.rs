@@ -10,16 +10,14 @@ use axum::response::{IntoResponse, Response};
 use marquee_ledger::{PerformanceId, TicketId};
 use marquee_services::RequestContext;
 use marquee_services::branding::Branding;
-use marquee_services::selling::permissions::CallerCredentials;
-use marquee_services::selling::use_cases;
+use marquee_services::selling::use_cases::{self, PassRequest};
 use marquee_services::selling::wallets::{pass_auth_token, timestamp_from_ms};
 use marquee_state::wallets::PassId;
-use marquee_texts::Language;
 use marquee_wallets::{AppleWalletClient, Pass, Providers};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-pub use super::compat::create_google_link;
+pub use super::compat::{apple_booking_pass_response, apple_pass_response, create_google_link};
 use crate::extract::Id;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -48,31 +46,10 @@ pub fn apple_provider(app: &App) -> Option<&AppleWalletClient> {
 ///
 /// # Errors
 /// `wallet-not-offered`; `unknown-ticket` unless the caller holds the ticket.
-pub async fn apple_pass_response(
-    app: &App,
-    ticket: TicketId,
-    credentials: &CallerCredentials,
-    language: Language,
-) -> Result<Response, Problem> {
+pub async fn apple_pass_download(app: &App, request: PassRequest<'_>) -> Result<Response, Problem> {
     let providers = app.outbox.providers();
     let apple = usable_apple_provider(app, &providers.wallets).ok_or_else(wallet_not_offered)?;
-    let (performance, id, pass) = use_cases::build_pass(app, ticket, credentials, language).await?;
-    pkpass_response(app, apple, performance, &id, &pass).await
-}
-
-/// Like [`apple_pass_response`], for the code that the booking page shows.
-///
-/// # Errors
-/// `wallet-not-offered`; `unknown-ticket` unless the caller holds the ticket.
-pub async fn apple_booking_pass_response(
-    app: &App,
-    ticket: TicketId,
-    credentials: &CallerCredentials,
-    language: Language,
-) -> Result<Response, Problem> {
-    let providers = app.outbox.providers();
-    let apple = usable_apple_provider(app, &providers.wallets).ok_or_else(wallet_not_offered)?;
-    let (performance, id, pass) = use_cases::build_booking_pass(app, ticket, credentials, language).await?;
+    let (performance, id, pass) = use_cases::build_wallet_pass(app, request).await?;
     pkpass_response(app, apple, performance, &id, &pass).await
 }
 
@@ -94,7 +71,7 @@ async fn download_apple_pass(
     Id(id): Id<TicketId>,
     context: RequestContext,
 ) -> Result<Response, Problem> {
-    apple_pass_response(&app, id, &context.credentials(), context.language).await
+    apple_pass_download(&app, PassRequest::new(id, &context.credentials(), context.locale())).await
 }
 
 /// A link that saves a pass to Google Wallet.
@@ -121,8 +98,9 @@ async fn add_google_pass(
     Id(id): Id<TicketId>,
     context: RequestContext,
 ) -> Result<axum::Json<WalletLink>, Problem> {
-    let url =
-        use_cases::create_google_link(context.node(), id, &context.credentials(), context.language).await?;
+    let credentials = context.credentials();
+    let request = PassRequest::new(id, &credentials, context.locale());
+    let url = use_cases::save_google_pass(context.node(), request).await?;
     Ok(axum::Json(WalletLink { url }))
 }
 

@@ -13,7 +13,7 @@ use marquee_services::selling::remote_records::RemoteRecords;
 use marquee_services::selling::wallets::series::SeriesPass;
 use marquee_services::selling::wallets::{self, PassComposer, timestamp_from_ms};
 use marquee_state::wallets::PassId;
-use marquee_texts::{Language, Texts};
+use marquee_texts::Texts;
 use marquee_wallets::{Pass, PassField, PassPerformance};
 
 use crate::App;
@@ -56,7 +56,7 @@ impl PassComposer for App {
         };
         let performance = &showing.performance;
         let hall = self.selling.seat_map(performance)?;
-        let texts = Texts::for_language(Language::by_tag(&id.language).unwrap_or(Language::English));
+        let texts = Texts::for_tag(&id.language);
         let field =
             |key, value: &str| PassField { label: texts.t(key).into_owned(), value: value.to_owned() };
         let code = match &series {

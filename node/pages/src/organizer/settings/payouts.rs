@@ -202,7 +202,7 @@ async fn amount_owed(context: &OrganizationContext) -> Option<AmountOwed> {
 fn country_field(context: &OrganizationContext) -> Field {
     let localizer = &context.organizer.localizer;
     let mut options: Vec<_> = Country::all()
-        .map(|country| FieldOption::new(country.code(), country.name(localizer.texts().language().tag())))
+        .map(|country| FieldOption::new(country.code(), country.name(localizer.texts().tag())))
         .collect();
     options.sort_by(|one, other| one.label.cmp(&other.label));
     options.insert(0, FieldOption::new("", localizer.t("payouts-country-default")));

@@ -323,7 +323,7 @@ fn country_choice(localizer: &Localizer, fields: &FormValues) -> Option<Field> {
     let places = facts.postal_address().candidate_localities();
     let mut options = vec![FieldOption::new("", "–")];
     for place in &places {
-        let country = place.country.name(localizer.texts().language().tag());
+        let country = place.country.name(localizer.texts().tag());
         // A prefix identifies only a nearby town.
         let label = if place.source == LocalitySource::Prefix {
             country.to_owned()
@@ -338,8 +338,8 @@ fn country_choice(localizer: &Localizer, fields: &FormValues) -> Option<Field> {
 fn field_groups(localizer: &Localizer, is_new: bool, understood: String) -> Vec<FieldGroup> {
     let kinds =
         VenueKind::ALL.iter().map(|kind| FieldOption::new(kind.word(), localizer.venue_kind_label(*kind)));
-    let countries = Country::all()
-        .map(|country| FieldOption::new(country.code(), country.name(localizer.texts().language().tag())));
+    let countries =
+        Country::all().map(|country| FieldOption::new(country.code(), country.name(localizer.texts().tag())));
     let zones = jiff::tz::db().available().filter(|name| name.as_str().contains('/'));
     let zones = zones.map(|name| FieldOption::new(name.as_str(), ""));
     let about = vec![
@@ -400,7 +400,7 @@ pub(in crate::organizer) fn describe_inferred_location(localizer: &Localizer, fi
         return localizer.translate_error(&unsure.to_string());
     }
     if let Some(country) = Country::new(&facts.country) {
-        country.name(localizer.texts().language().tag()).clone_into(&mut facts.country);
+        country.name(localizer.texts().tag()).clone_into(&mut facts.country);
     }
     localizer.with2("org-place-understood", "place", &format_street_address(&facts), "zone", &facts.time_zone)
 }

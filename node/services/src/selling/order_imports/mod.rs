@@ -258,7 +258,7 @@ async fn submit_batch(
         emails += u32::from(options.sends_email && entry.has_new_recipient());
         let mut order = entry.expect_order().clone();
         if !order.buyer.email.is_empty() {
-            context.language.tag().clone_into(&mut order.buyer.language);
+            context.locale().tag().clone_into(&mut order.buyer.language);
         }
         batch.orders.push(order);
     }

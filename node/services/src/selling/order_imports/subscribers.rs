@@ -56,7 +56,7 @@ pub async fn import_subscriber_file(
                 "one of this subscriber's seats belongs to another renewal: release that first".to_owned(),
             );
         } else {
-            context.language.tag().clone_into(&mut subscriber.buyer.language);
+            context.locale().tag().clone_into(&mut subscriber.buyer.language);
             new.push(subscriber);
         }
     }

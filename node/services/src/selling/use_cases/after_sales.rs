@@ -382,7 +382,7 @@ pub async fn resend_tickets(context: &RequestContext, id: OrderId) -> Result<(),
     if !context.selling().purchase_view(&order)?.orders().iter().any(is_current) {
         return Err(Problem::new(kinds::NOT_BOOKED));
     }
-    let is_sent = email_delivery::resend_tickets(context.replica(), &order, context.language.tag()).await?;
+    let is_sent = email_delivery::resend_tickets(context.replica(), &order, context.locale().tag()).await?;
     if is_sent { Ok(()) } else { Err(Problem::new(kinds::SENT_ENOUGH)) }
 }
 

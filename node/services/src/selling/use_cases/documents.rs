@@ -208,7 +208,7 @@ async fn request_invoice(
     let (order, _role) = authorize_order(context, id, acting, &[Permission::Refund])?;
     let recipient = validate_text(billing_address, "/billing_address")?;
     let missing =
-        context.selling().request_invoice(key, mode, &order, recipient, context.language.tag()).await?;
+        context.selling().request_invoice(key, mode, &order, recipient, context.locale().tag()).await?;
     if missing.is_empty() {
         return Ok(());
     }

@@ -6,6 +6,7 @@ mod attendees;
 mod balances;
 mod baskets;
 mod checkout;
+mod compat;
 mod documents;
 mod erasure;
 mod gift_card_sales;
@@ -26,6 +27,8 @@ pub use attendees::*;
 pub use balances::*;
 pub use baskets::*;
 pub use checkout::*;
+#[doc(hidden)]
+pub use compat::*;
 pub use documents::*;
 pub use erasure::*;
 pub use gift_card_sales::*;

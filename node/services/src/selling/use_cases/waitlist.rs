@@ -98,7 +98,7 @@ pub async fn add_party(
     check_waiting_room(context, id, verified_account.is_some()).await?;
     // Every request causes an e-mail.
     context.count_sign_up(context.ip)?;
-    let language = context.language.tag();
+    let language = context.locale().tag();
     if verified_account.is_none() {
         // The ledger decides only when the guest confirms, which is too late to learn that there are seats.
         if replica.group().inspect(|machine| machine.can_seat_party(id, &party)).await {
@@ -211,7 +211,7 @@ pub async fn request_notification(
     {
         return Err(Problem::new(kinds::NOT_SOLD_OUT));
     }
-    let joined = waitlist::join_waitlist(context.replica(), id, member, context.language.tag()).await?;
+    let joined = waitlist::join_waitlist(context.replica(), id, member, context.locale().tag()).await?;
     joined.map_err(|refusal| Problem::new(kinds::LINE_FULL).detail(refusal.to_string()))
 }
 

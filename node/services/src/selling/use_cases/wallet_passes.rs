@@ -4,7 +4,7 @@ use marquee_compile_once::compile_once;
 use marquee_ledger::packages::SeriesTicket;
 use marquee_ledger::{Order, PerformanceId, TicketId, levels};
 use marquee_state::wallets::{Command, Device, Outcome, PassId, RegistrationKey, Wallets};
-use marquee_texts::Language;
+use marquee_texts::Locale;
 use marquee_wallets::{Pass, WalletError};
 
 use crate::selling::permissions::CallerCredentials;
@@ -12,25 +12,43 @@ use crate::selling::remote_records::RemoteRecords;
 use crate::selling::wallets::{fetch_orders, timestamp_from_ms};
 use crate::{NodeServices, Problem, kinds};
 
+/// A caller's request for the pass of a ticket.
+#[derive(Clone, Copy)]
+pub struct PassRequest<'c> {
+    ticket: TicketId,
+    credentials: &'c CallerCredentials,
+    locale: Locale,
+    is_for_booking_page: bool,
+}
+
+impl<'c> PassRequest<'c> {
+    /// Requests the pass with the ticket's own current code.
+    #[must_use]
+    pub const fn new(ticket: TicketId, credentials: &'c CallerCredentials, locale: Locale) -> Self {
+        Self { ticket, credentials, locale, is_for_booking_page: false }
+    }
+
+    /// Requests the code that the booking page shows instead: the series barcode, if it admits for the ticket.
+    #[must_use]
+    pub const fn for_booking_page(self) -> Self {
+        Self { is_for_booking_page: true, ..self }
+    }
+}
+
 /// Uploads a ticket to Google Wallet and returns the URL that saves it to a wallet.
 ///
 /// # Errors
-/// The errors of [`build_pass`], `wallet-not-offered` and `wallet-failed`.
+/// The errors of [`build_wallet_pass`], `wallet-not-offered` and `wallet-failed`.
 #[compile_once]
-pub async fn create_google_link(
-    node: &dyn NodeServices,
-    ticket: TicketId,
-    credentials: &CallerCredentials,
-    language: Language,
-) -> Result<String, Problem> {
+pub async fn save_google_pass(node: &dyn NodeServices, request: PassRequest<'_>) -> Result<String, Problem> {
     if node.outbox().providers().wallets.google.is_none() {
         return Err(Problem::new(kinds::WALLET_NOT_OFFERED));
     }
-    let (performance, id, pass) = build_pass(node, ticket, credentials, language).await?;
+    let (performance, id, pass) = build_wallet_pass(node, request).await?;
     upload_google_pass(node, performance, id, &pass).await
 }
 
-/// Uploads a result of [`build_pass`] or [`build_booking_pass`] to Google Wallet, and returns the URL that saves it.
+/// Uploads a result of [`build_wallet_pass`] to Google Wallet, and returns the URL that saves it.
 ///
 /// # Errors
 /// `wallet-not-offered` and `wallet-failed`.
@@ -59,34 +77,22 @@ pub async fn upload_google_pass(
     written.and_then(|()| google.save_link(pass, now)).map_err(failed)
 }
 
-/// Builds the wallet pass for the ticket's current code, if the caller may see that code. The pass is built
+/// Builds the wallet pass, if the caller may see the ticket's code. The pass is built
 /// here because the venue's leader may be a box office without wallet keys; only the order is fetched from
 /// the leader.
 ///
 /// # Errors
 /// `unknown-ticket` unless the caller may see the ticket's code.
-pub async fn build_pass(
-    node: &dyn NodeServices,
-    ticket: TicketId,
-    credentials: &CallerCredentials,
-    language: Language,
-) -> Result<(PerformanceId, PassId, Pass), Problem> {
-    let (order, id) = authorize_pass(node, ticket, credentials, language).await?;
-    compose_pass(node, &order, id).await
-}
-
-/// Like [`build_pass`], for the code that the booking page shows: the series barcode, if it admits for the ticket.
-///
-/// # Errors
-/// `unknown-ticket` unless the caller may see the ticket's code.
 #[compile_once]
-pub async fn build_booking_pass(
+pub async fn build_wallet_pass(
     node: &dyn NodeServices,
-    ticket: TicketId,
-    credentials: &CallerCredentials,
-    language: Language,
+    request: PassRequest<'_>,
 ) -> Result<(PerformanceId, PassId, Pass), Problem> {
-    let (order, id) = authorize_pass(node, ticket, credentials, language).await?;
+    let PassRequest { ticket, credentials, locale, is_for_booking_page } = request;
+    let (order, id) = authorize_pass(node, ticket, credentials, locale).await?;
+    if !is_for_booking_page {
+        return compose_pass(node, &order, id).await;
+    }
     let records = RemoteRecords::fetch(node.replica(), &[order.id]).await?;
     let sale = records.package_sale(node.selling(), &order)?;
     let barcode = sale.zip(ticket.index()).and_then(|(sale, index)| sale.barcode(&order, index));
@@ -96,7 +102,7 @@ pub async fn build_booking_pass(
         && let Some(first) = SeriesTicket::first_ticket(&barcode)
         && let Some(first_order) = fetch_orders(node.replica(), vec![first.order()]).await?.pop()
     {
-        return compose_pass(node, &first_order, PassId::for_series(first, &barcode, language.tag())).await;
+        return compose_pass(node, &first_order, PassId::for_series(first, &barcode, locale.tag())).await;
     }
     compose_pass(node, &order, id).await
 }
@@ -106,7 +112,7 @@ async fn authorize_pass(
     node: &dyn NodeServices,
     ticket: TicketId,
     credentials: &CallerCredentials,
-    language: Language,
+    locale: Locale,
 ) -> Result<(Order, PassId), Problem> {
     let unknown = || Problem::not_found("ticket");
     let found = node.replica().context().orders(node.replica().id(), &[ticket.order()]).await?.pop();
@@ -114,7 +120,7 @@ async fn authorize_pass(
     let performance = node.selling().performance(order.performance).ok_or_else(unknown)?;
     node.selling().ticket_code(&order, index, &performance, credentials).ok_or_else(unknown)?;
     let serial = order.tickets[usize::from(index)].serial;
-    Ok((order, PassId { ticket, serial, language: language.tag().to_owned() }))
+    Ok((order, PassId { ticket, serial, language: locale.tag().to_owned() }))
 }
 
 async fn compose_pass(
