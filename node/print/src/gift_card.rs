@@ -37,7 +37,7 @@ const GAP: f32 = mm_to_points(9.0);
 const QR_SIZE: f32 = mm_to_points(34.0);
 const WHITE: Color = (0xff, 0xff, 0xff);
 
-/// Renders one A4 page for each card. `language` is a BCP 47 tag.
+/// Renders one page for each card. `language` is a BCP 47 tag.
 ///
 /// # Errors
 /// Fails if the PDF cannot be written.
@@ -48,7 +48,7 @@ pub fn render_cards_pdf(
 ) -> Result<Vec<u8>, PrintError> {
     build_document(cards.first().map_or("", |card| card.name.as_str()), language, |document, tags| {
         cards.iter().try_for_each(|card| {
-            add_page(document, tags, A4_SIZE, |pen| {
+            add_page(document, tags, seller.page_size(), |pen| {
                 draw_face(pen, card)?;
                 draw_details(pen, card, seller)
             })

@@ -77,13 +77,24 @@ pub struct PrintableTicket {
 pub struct PrintableSeller {
     pub(super) legal_details: String,
     pub(super) logo: Option<Image>,
+    uses_letter_paper: bool,
 }
 
 impl PrintableSeller {
     /// Creates a seller without a logo.
     #[must_use]
     pub const fn new(legal_details: String) -> Self {
-        Self { legal_details, logo: None }
+        Self { legal_details, logo: None, uses_letter_paper: false }
+    }
+
+    /// Replaces A4 with US Letter if that is the usual paper in `country`, an ISO 3166 code. An empty code selects A4.
+    pub fn use_paper_of(&mut self, country: &str) {
+        self.uses_letter_paper = LETTER_COUNTRIES.contains(&country);
+    }
+
+    /// Returns the width and height of a page, in points.
+    pub(super) const fn page_size(&self) -> (f32, f32) {
+        if self.uses_letter_paper { LETTER_SIZE } else { A4_SIZE }
     }
 
     /// Sets the logo, unless it is an invalid JPEG. The file is embedded once, without being decoded.
@@ -95,10 +106,10 @@ impl PrintableSeller {
 /// A paper format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum PaperFormat {
-    /// Two tickets per A4 page.
+    /// Two tickets per page, which is A4 or [US Letter](PrintableSeller::use_paper_of).
     #[default]
     A4,
-    /// One ticket per A4 page with its terms, to be folded twice.
+    /// One ticket per such page with its terms, to be folded twice.
     Home,
     /// One ticket per section of an 80 mm roll.
     Receipt,
@@ -124,7 +135,12 @@ impl FromStr for PaperFormat {
 
 pub(super) const BRAND_NAME: &str = "Marquee";
 pub(super) const A4_SIZE: (f32, f32) = (mm_to_points(210.0), mm_to_points(297.0));
+const LETTER_SIZE: (f32, f32) = (612.0, 792.0);
+const LETTER_COUNTRIES: [&str; 14] =
+    ["BZ", "CA", "CL", "CO", "CR", "GT", "MX", "NI", "PA", "PH", "PR", "SV", "US", "VE"];
 const MARGIN: f32 = mm_to_points(12.0);
+/// Letter paper is shorter than A4, and gets smaller margins so that the same texts fit.
+const TICKET_HEIGHT: f32 = A4_SIZE.1 / 2.0 - 2.0 * MARGIN;
 const PADDING: f32 = mm_to_points(7.0);
 /// Width of the tear-off stub that carries the QR code. At 150 dpi, each square of the densest code is still
 /// four dots wide.
@@ -182,10 +198,12 @@ pub fn render_bookings_pdf(
     build_document(&first.title, &first.language, |document, tags| {
         sheets.iter().try_for_each(|sheet| match paper {
             PaperFormat::A4 => sheet.tickets.chunks(2).try_for_each(|pair| {
-                add_page(document, tags, A4_SIZE, |pen| draw_two_tickets(pen, sheet, seller, pair))
+                add_page(document, tags, seller.page_size(), |pen| draw_two_tickets(pen, sheet, seller, pair))
             }),
             PaperFormat::Home => sheet.tickets.iter().try_for_each(|ticket| {
-                add_page(document, tags, A4_SIZE, |pen| draw_foldable_ticket(pen, sheet, seller, ticket))
+                add_page(document, tags, seller.page_size(), |pen| {
+                    draw_foldable_ticket(pen, sheet, seller, ticket)
+                })
             }),
             PaperFormat::Receipt => sheet.tickets.iter().try_for_each(|ticket| {
                 let mut column = lay_out_roll_ticket(sheet, ticket);
@@ -247,20 +265,14 @@ fn draw_two_tickets(
     seller: &PrintableSeller,
     pair: &[PrintableTicket],
 ) -> Result<(), PrintError> {
-    let half = A4_SIZE.1 / 2.0;
+    let (width, height) = seller.page_size();
+    let half = height / 2.0;
     for (nth, ticket) in pair.iter().enumerate() {
-        let top = half * nth as f32;
-        draw_ticket(
-            pen,
-            sheet,
-            seller,
-            ticket,
-            (MARGIN, top + MARGIN),
-            (A4_SIZE.0 - 2.0 * MARGIN, half - 2.0 * MARGIN),
-        )?;
+        let top = half * nth as f32 + (half - TICKET_HEIGHT) / 2.0;
+        draw_ticket(pen, sheet, seller, ticket, (MARGIN, top), (width - 2.0 * MARGIN, TICKET_HEIGHT))?;
     }
     if pair.len() > 1 {
-        pen.draw_rule((0.0, half), (A4_SIZE.0, half), true);
+        pen.draw_rule((0.0, half), (width, half), true);
     }
     Ok(())
 }
@@ -272,23 +284,24 @@ fn draw_foldable_ticket(
     seller: &PrintableSeller,
     ticket: &PrintableTicket,
 ) -> Result<(), PrintError> {
-    let (middle, half) = (A4_SIZE.0 / 2.0, A4_SIZE.1 / 2.0);
+    let (width, height) = seller.page_size();
+    let (middle, half) = (width / 2.0, height / 2.0);
     draw_ticket(
         pen,
         sheet,
         seller,
         ticket,
-        (MARGIN, MARGIN),
-        (A4_SIZE.0 - 2.0 * MARGIN, half - 2.0 * MARGIN),
+        (MARGIN, (half - TICKET_HEIGHT) / 2.0),
+        (width - 2.0 * MARGIN, TICKET_HEIGHT),
     )?;
     pen.draw_rule((0.0, half), (MARGIN, half), true);
-    pen.draw_rule((A4_SIZE.0 - MARGIN, half), (A4_SIZE.0, half), true);
+    pen.draw_rule((width - MARGIN, half), (width, half), true);
     pen.draw_rule((middle, 0.0), (middle, MARGIN / 2.0), true);
-    pen.draw_rule((middle, A4_SIZE.1 - MARGIN / 2.0), (middle, A4_SIZE.1), true);
+    pen.draw_rule((middle, height - MARGIN / 2.0), (middle, height), true);
     let mut fold = Column::new(mm_to_points(40.0));
     fold.push_styled_text(SMALL_STYLE, &sheet.fold, 1);
     fold.draw(pen, (MARGIN + 3.0, half - SMALL_STYLE.size / 2.0 - 1.0))?;
-    let mut terms = Column::new(A4_SIZE.0 - 2.0 * (MARGIN + PADDING));
+    let mut terms = Column::new(width - 2.0 * (MARGIN + PADDING));
     terms.push_text(FontWeight::Bold, 12.0, &sheet.terms_heading, 1);
     for words in &sheet.terms {
         terms.push(LayoutBlock::Gap(6.0)).push_styled_text(
@@ -461,7 +474,7 @@ mod tests {
     fn longest_texts_still_fit_on_the_ticket() {
         let mut sheet = sample_booking(1);
         let width = A4_SIZE.0 - 2.0 * MARGIN - STUB_WIDTH - 2.0 * PADDING;
-        let room = A4_SIZE.1 / 2.0 - 2.0 * MARGIN - 2.0 * PADDING;
+        let room = TICKET_HEIGHT - 2.0 * PADDING;
         let height = lay_out_details(&sheet, &sheet.tickets[0], (width, room)).height();
         assert!(height <= room, "{height} of {room}");
 

@@ -148,7 +148,8 @@ pub async fn render_issued_card(app: &App, card: &Card, texts: Texts) -> Result<
     }
     let legal =
         app.selling.brand(seller).map(|brand| format_legal_details(texts, &brand)).unwrap_or_default();
-    let seller = branded_seller(app, Branding::for_seller(&app.selling, seller), legal).await;
+    let mut seller = branded_seller(app, Branding::for_seller(&app.selling, seller), legal).await;
+    seller.use_paper_of(&venue.facts.country);
     run_render_job(move || render_cards_pdf(&[printed], &seller, texts.tag())).await
 }
 

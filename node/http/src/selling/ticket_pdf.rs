@@ -37,10 +37,18 @@ static RENDER_PERMITS: LazyLock<Semaphore> =
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct PaperSizeQuery {
-    /// `a4`: two tickets per page; `home`: one ticket per page, to be folded twice; `receipt`: an 80 mm roll.
+    /// `a4`: two tickets per A4 page; `home`: one ticket per page, to be folded twice; `receipt`: an 80 mm roll. The
+    /// default is two tickets per page. It and `home` use US Letter if that is usual in the venue's country.
     #[serde(default)]
     #[param(example = "a4")]
     size: String,
+}
+
+#[derive(Clone, Copy)]
+struct Paper {
+    format: PaperFormat,
+    /// Whether the caller asked for A4, whatever the venue's country.
+    is_a4: bool,
 }
 
 impl PaperSizeQuery {
@@ -85,7 +93,8 @@ pub async fn orders_pdf_response(
     query: &PaperSizeQuery,
     texts: Texts,
 ) -> Result<Response, Problem> {
-    let printed = render_orders_pdf(app, orders, only, asker, query.parse_size()?, texts).await?;
+    let paper = Paper { format: query.parse_size()?, is_a4: query.size == "a4" };
+    let printed = render_on_paper(app, orders, only, asker, paper, texts).await?;
     let (bytes, order) = printed.zip(orders.first()).ok_or_else(|| {
         let words = "the order has no valid ticket that you hold";
         Problem::not_found("ticket").detail(words)
@@ -134,6 +143,17 @@ pub async fn render_orders_pdf(
     paper: PaperFormat,
     texts: Texts,
 ) -> Result<Option<Vec<u8>>, Problem> {
+    render_on_paper(app, orders, only, asker, Paper { format: paper, is_a4: false }, texts).await
+}
+
+async fn render_on_paper(
+    app: &App,
+    orders: &[Order],
+    only: Option<u8>,
+    asker: &CallerCredentials,
+    paper: Paper,
+    texts: Texts,
+) -> Result<Option<Vec<u8>>, Problem> {
     let ids: Vec<_> = orders.iter().map(|order| order.id).collect();
     let records = RemoteRecords::fetch(&app.replica, &ids).await?;
     let mut sheets = Vec::new();
@@ -154,8 +174,11 @@ pub async fn render_orders_pdf(
     }
     sheets.retain(|sheet| !sheet.tickets.is_empty());
     let Some(order) = orders.first().filter(|_order| !sheets.is_empty()) else { return Ok(None) };
-    let seller = printable_seller(app, order, texts).await?;
-    run_render_job(move || ticket::render_bookings_pdf(&sheets, &seller, paper)).await.map(Some)
+    let mut seller = printable_seller(app, order, texts).await?;
+    if paper.is_a4 {
+        seller.use_paper_of("");
+    }
+    run_render_job(move || ticket::render_bookings_pdf(&sheets, &seller, paper.format)).await.map(Some)
 }
 
 pub(super) async fn printable_seller(
@@ -168,7 +191,9 @@ pub(super) async fn printable_seller(
         .performance_details_or_draft(order.performance)
         .ok_or_else(|| Problem::not_found("order"))?;
     let legal = format_legal_seller(texts, &app.selling.legal_seller(&details, Some(order)));
-    Ok(branded_seller(app, Branding::for_event(&app.selling, &details.event), legal).await)
+    let mut seller = branded_seller(app, Branding::for_event(&app.selling, &details.event), legal).await;
+    seller.use_paper_of(&details.venue.facts.country);
+    Ok(seller)
 }
 
 pub(super) async fn branded_seller(app: &App, branding: Branding, legal: String) -> PrintableSeller {

@@ -41,6 +41,11 @@ async fn ticket_pdfs_are_only_for_authorized_callers() {
         let printed = show.get(&format!("{path}?size={size}"), &token).await;
         assert_eq!((printed.status.as_u16(), count_pdf_pages(&printed)), (200, count), "{size}");
     }
+    // The venue is in the United States, where paper is 612 points wide.
+    for (size, is_letter) in [("", true), ("home", true), ("a4", false)] {
+        let printed = show.get(&format!("{path}?size={size}"), &token).await;
+        assert_eq!(String::from_utf8_lossy(&printed.body).contains("0 0 612 792"), is_letter, "{size}");
+    }
     show.get(&format!("{path}?size=poster"), &token).await.assert_problem(400, "invalid-query");
 
     // Other callers cannot tell that the order exists. The event's organizer can reprint it.
