@@ -18,10 +18,10 @@ before(async () => ({ node, browser, stage } = await openHouse()));
 after(closeHouse);
 
 /** Serves a dark page with this line in it; returns its address. */
-async function website(t, line) {
+async function website(t, line, head = "") {
   const server = createServer((_request, response) => {
     response.setHeader("content-type", "text/html");
-    response.end(`<!doctype html><html lang="de"><body style="background: #123; color: oklch(95% 0 0)">${line}`);
+    response.end(`<!doctype html><html lang="de">${head}<body style="background: #123; color: oklch(95% 0 0)">${line}`);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close().closeAllConnections());
@@ -78,6 +78,13 @@ test("a draft is previewed, published, and offered on the venue's website", asyn
   const [seats] = await Promise.all([guest.context.waitForEvent("page"), frame.getByText("Originalfassung").click()]);
   await seats.getByRole("heading", { name: "Second Spring (Original version)" }).waitFor();
   assert.deepEqual([...wrong, ...guest.wrong], []);
+});
+
+test("a widget whose script is in the head appears in the body", async (t) => {
+  const { page } = await newPerson(browser, node.url);
+  const script = `<script src="${node.url}/embed.js" data-venue="${stage.venue}"></script>`;
+  await page.goto(await website(t, "", script));
+  await page.frameLocator("body > iframe").locator(`a[href*="${stage.performance}"]`).first().waitFor();
 });
 
 test("the campaign of the venue's website reaches the sales report through the widget", async (t) => {

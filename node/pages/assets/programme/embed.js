@@ -57,5 +57,8 @@
   frame.src = `${origin}/embed/venues/${encodeURIComponent(venue)}?${query}`;
   Object.assign(frame.style, { display: "block", width: "100%", height: "30rem", border: "0", colorScheme: theme() });
   frame.addEventListener("load", watchTheme, { once: true });
-  script.after(frame);
+  // Browsers display nothing in the head, so a script there puts the frame at the end of the body.
+  if (!script.closest("head")) script.after(frame);
+  else if (document.readyState === "loading") addEventListener("DOMContentLoaded", () => document.body.append(frame));
+  else document.body.append(frame);
 })();
