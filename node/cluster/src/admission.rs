@@ -228,6 +228,8 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::ImportPreview(_)
             | ExtendedQuery::Imports(_)
             | ExtendedQuery::EarlierOrders(_)
+            | ExtendedQuery::KnownDetails(_)
+            | ExtendedQuery::ImportedSubscribers(_)
             | ExtendedQuery::TouchedOrders(_)
             | ExtendedQuery::OrderList(_)
             | ExtendedQuery::OrderRecords(_)

@@ -17,7 +17,7 @@ use crate::order_file::columns::{SheetField, fields};
 use crate::order_file::mapping::{
     Decision, IMPORT, LEAVE_OUT, NO_CHOICES, Omission, ValueList, labeled, require,
 };
-use crate::order_file::preview::without_zero_decimals;
+use crate::order_file::preview::{without_digit_grouping, without_zero_decimals};
 use crate::order_file::table::{Row, Table};
 use crate::order_file::values::is_ambiguous_date;
 use crate::order_file::{ImportValueKind, OrderFile, ReadOptions};
@@ -195,7 +195,7 @@ impl CardReader<'_> {
                 |amount: i64| format!("{} {}", format_decimal(amount, terms.currency), terms.currency);
             let mut cells = vec![
                 (Field::Code, row.code(Field::Code)?.to_owned()),
-                (Field::Pin, pin.to_owned()),
+                (Field::Pin, pin.clone()),
                 (Field::Balance, money(terms.amount)),
             ];
             cells.extend(expiry.map(|(last_day, _end_ms)| (Field::Expires, last_day.to_string())));
@@ -205,7 +205,7 @@ impl CardReader<'_> {
             cells.extend(terms.pass.map(|pass| (Field::VisitValue, money(pass.visit_value))));
             self.file.add_sample(row.line, cells);
         }
-        Ok(ImportedCard::new(code.credential(pin), terms))
+        Ok(ImportedCard::new(code.credential(&pin), terms))
     }
 
     fn status(&mut self, row: &Row<'_, Field>) -> Decision<usize, Field> {
@@ -232,7 +232,7 @@ impl CardReader<'_> {
         )
     }
 
-    fn pin<'r>(&mut self, row: &'r Row<'_, Field>) -> Result<&'r str, CellError> {
+    fn pin(&mut self, row: &Row<'_, Field>) -> Result<String, CellError> {
         let pin = row.code(Field::Pin)?;
         let printed = if pin.contains(char::is_alphanumeric) { without_zero_decimals(pin) } else { "" };
         let is_interactive = self.list.options.is_interactive;
@@ -244,7 +244,16 @@ impl CardReader<'_> {
             };
             self.file.note_once(row.line, Field::Pin, detail);
         }
-        Ok(if is_interactive { printed } else { pin })
+        let ungrouped = without_digit_grouping(pin, &[',', '.']);
+        if ungrouped.is_some() {
+            let detail = if is_interactive {
+                "a spreadsheet's thousands separator in a PIN is removed"
+            } else {
+                "a spreadsheet's thousands separator is imported as part of the PIN: the printed card will not work online"
+            };
+            self.file.note_once(row.line, Field::Pin, detail);
+        }
+        Ok(if is_interactive { ungrouped.unwrap_or_else(|| printed.to_owned()) } else { pin.to_owned() })
     }
 
     fn terms(&mut self, row: &Row<'_, Field>) -> Result<CardTerms, Omission<Field>> {
@@ -468,6 +477,7 @@ mod tests {
             ("A1,731,;A2,4410,;", "leading zeros"),
             ("731,9,;4410,9,;", "leading zeros"),
             ("A1,4410.0,;", ".0 after a PIN"),
+            ("A1,\"9,044\",;", "thousands separator"),
             ("4410.0,9,;", "got decimals"),
             ("5044120098761230,9,;5044120098765550,9,;", "rounded"),
             ("A1,9,03/04/2030;", "could be swapped"),
@@ -475,9 +485,13 @@ mod tests {
             assert!(messages(rows).contains(cause), "{rows}: {}", messages(rows));
         }
         assert_eq!(messages("5044120098761230,0731,03/04/2030;5044120098765551,441,13/04/2030;"), "");
-        let repaired = read_interactively("Code,PIN,Balance\nA1,4410.0,5\nA2,-,5\n", json!({}), json!({}));
-        let printed =
-            [("A1", "4410"), ("A2", "")].map(|(code, pin)| CardCode::parse(code).unwrap().credential(pin));
+        let repaired = read_interactively(
+            "Code,PIN,Balance\nA1,4410.0,5\nA2,-,5\nA3,\"9,044\",5\n",
+            json!({}),
+            json!({}),
+        );
+        let printed = [("A1", "4410"), ("A2", ""), ("A3", "9044")]
+            .map(|(code, pin)| CardCode::parse(code).unwrap().credential(pin));
         assert!(repaired.cards.iter().map(|card| &card.credential).eq(&printed));
     }
 }

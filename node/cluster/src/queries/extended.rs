@@ -86,6 +86,8 @@ extended_queries! {
     ImportPreview(super::order_imports::ImportPreviewQuery),
     Imports(super::order_imports::ImportsQuery),
     EarlierOrders(super::order_imports::EarlierOrdersQuery),
+    KnownDetails(super::order_imports::KnownDetailsQuery),
+    ImportedSubscribers(super::order_imports::ImportedSubscribersQuery),
     TouchedOrders(super::order_imports::TouchedOrdersQuery),
     OrderList(super::order_list::IndexedOrderList),
     OrderRecords(super::order_records::OrderRecordsQuery),

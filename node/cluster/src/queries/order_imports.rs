@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::imported_orders::{
     EarlierOrder, ImportId, ImportKey, ImportRecord, ImportedOrder, RowVerdict,
 };
-use marquee_ledger::{OrderId, OrganizationId, PerformanceId};
+use marquee_ledger::order::Buyer;
+use marquee_ledger::packages::Subscriber;
+use marquee_ledger::{CustomerId, OrderId, OrganizationId, PackageId, PerformanceId};
 use serde::{Deserialize, Serialize};
 
 use super::{ReadQuery, distinct_venues};
@@ -48,6 +51,34 @@ pub struct TouchedOrdersQuery(ImportKey);
 pub struct EarlierOrdersQuery {
     performances: Vec<PerformanceId>,
     after: Option<(PerformanceId, u128)>,
+}
+
+/// Finds for each buyer the customer whom an import would give their details. Send it only from feature level 22 on.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct KnownDetailsQuery {
+    venue: u32,
+    seller: OrganizationId,
+    buyers: Vec<Buyer>,
+}
+
+/// Returns for each subscriber whether they are already imported. Send it only from feature level 22 on.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ImportedSubscribersQuery(PackageId, Vec<Subscriber>);
+
+impl KnownDetailsQuery {
+    /// Selects a seller's customers at a venue.
+    #[must_use]
+    pub const fn new(venue: u32, seller: OrganizationId, buyers: Vec<Buyer>) -> Self {
+        Self { venue, seller, buyers }
+    }
+}
+
+impl ImportedSubscribersQuery {
+    /// Compares subscribers with the renewals of a series.
+    #[must_use]
+    pub const fn new(package: PackageId, subscribers: Vec<Subscriber>) -> Self {
+        Self(package, subscribers)
+    }
 }
 
 impl EarlierOrdersQuery {
@@ -138,5 +169,41 @@ impl ReadQuery for TouchedOrdersQuery {
 
     fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
         Ok(state.ledger()?.touched_orders(self.0, TOUCHED_EXAMPLES)?)
+    }
+}
+
+impl ReadQuery for KnownDetailsQuery {
+    type Answer = Vec<Option<(CustomerId, ContactDetails)>>;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        vec![self.venue]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut known = Vec::new();
+        for buyer in &self.buyers {
+            let customer = ledger.customer_for_details(self.venue, self.seller, buyer)?;
+            known.push(customer.map(|customer| (customer.id, customer.contact)));
+        }
+        Ok(known)
+    }
+}
+
+impl ReadQuery for ImportedSubscribersQuery {
+    type Answer = Vec<bool>;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        vec![self.0.partition()]
+    }
+
+    fn read(self, _replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let imported = self.1.iter().map(|subscriber| ledger.is_subscriber_imported(self.0, subscriber));
+        Ok(imported.collect::<Result<Vec<bool>, _>>()?)
     }
 }

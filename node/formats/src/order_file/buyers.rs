@@ -1,4 +1,4 @@
-//! Reads a row's buyer and contact details.
+//! Reads a row's buyer.
 
 use marquee_ledger::contact::ContactInput;
 use marquee_ledger::order::Buyer;
@@ -10,7 +10,7 @@ use super::table::Row;
 use super::{CellError, OrderFile};
 
 /// A file gets no further notes about single cells once it has this many notes.
-const NOTES_MAX: usize = 100;
+const NOTES_MAX: usize = 1_000;
 
 impl OrderFile {
     /// The name and the e-mail address may both be empty.
@@ -22,6 +22,7 @@ impl OrderFile {
             [last, first, ""] if !last.contains(first) => format!("{first} {last}"),
             [full, _first, _last] => full.to_owned(),
         };
+        let name = name.lines().map(str::trim).collect::<Vec<_>>().join(" ");
         let name =
             validate_line(&name, "", NAME_CHARS_MAX).map_err(|problem| (Field::Name, problem.message()))?;
         Ok(Buyer { email: self.read_email(row)?, name, ..Buyer::default() })
@@ -48,34 +49,20 @@ impl OrderFile {
             Some(email) => format!("is imported as {email}"),
             None => "is not an e-mail address, so the row is imported without one".to_owned(),
         };
-        self.note_cell(row, row.error(Field::Email, &detail));
+        let (field, detail) = row.error(Field::Email, &detail);
+        self.note_cell(row, field.name(), detail);
         Ok(first.unwrap_or_default())
     }
 
-    fn note_cell(&mut self, row: &Row<'_>, (field, detail): CellError) {
+    pub(super) fn note_cell(&mut self, row: &Row<'_>, field: &str, detail: String) {
         if self.notes.len() < NOTES_MAX {
-            self.add_note(row.line, field.name(), detail);
+            self.add_note(row.line, field, detail);
         } else {
-            self.note_once(row.line, field, "further e-mail addresses and contact details are not listed");
-        }
-    }
-}
-
-/// Fills the details that earlier rows left empty. An invalid one is only noted, so that nobody loses a seat over it.
-pub(super) fn add_contact(contact: &mut ContactInput, row: &Row<'_>, file: &mut OrderFile) {
-    let town = format!("{} {}", row.get(Field::PostalCode), row.get(Field::City));
-    let address = format!("{}\n{}", row.get(Field::Address), town.trim());
-    // A spreadsheet needs the apostrophe to keep a leading plus sign or zero.
-    let phone = row.get(Field::Phone).trim_start_matches('\'');
-    let details = [
-        (Field::Phone, &mut contact.phone, ContactInput::filled(phone, "", "")),
-        (Field::Address, &mut contact.address, ContactInput::filled("", &address, "")),
-        (Field::Note, &mut contact.note, ContactInput::filled("", "", row.get(Field::Note))),
-    ];
-    for (field, known, input) in details {
-        match input.check() {
-            Ok(()) => *known = known.take().or(input.phone).or(input.address).or(input.note),
-            Err(invalid) => file.note_cell(row, (field, format!("{invalid}, so it is not imported"))),
+            self.note_once(
+                row.line,
+                Field::Name,
+                "further e-mail addresses and contact details are not listed",
+            );
         }
     }
 }

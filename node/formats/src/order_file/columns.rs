@@ -47,7 +47,8 @@ fields! {
     Hall "hall" "hall screen saal sala",
     Section "section" "seatzone sitzbereich zonadelabutaca seatinglocation1 section zone block bereich seccion zona",
     Row "row" "seatrow sitzreihe filadelabutaca seatinglocation2 row reihe fila",
-    Seat "seat" "seatnumber sitzplatznummer numerodelabutaca seatinglocation3 seatno seat platz sitzplatz asiento butaca",
+    Seat "seat" "seatnumber sitzplatznummer numerodelabutaca seatinglocation3 seatno seat platz sitzplatz asiento butaca \
+        seatnumbers seats platze sitzplatze asientos butacas",
     Area "area" "area standingarea stehplatzbereich",
     TicketType "ticket_type" "tickettype concession product ticketart produkt tipodeentrada producto",
     Variation "variation" "variation variante variacion",
@@ -62,15 +63,49 @@ fields! {
     FirstName "first_name" "buyerfirstname firstname attendeefirstname vorname nombre",
     LastName "last_name" "buyerlastname buyersurname lastname surname attendeelastname attendeesurname nachname apellidos",
     Consent "consent" "consent marketingconsent newsletter einwilligung consentimiento",
-    Phone "phone" "phone",
-    Address "address" "address",
-    PostalCode "postal_code" "postalcode",
-    City "city" "city",
-    Note "note" "note",
+    Phone "phone" "phone phonenumber phoneno telephone telephonenumber tel phone1 primaryphone homephone dayphone \
+        daytimephone cellphone cell mobile mobilephone mobilenumber eveningphone workphone businessphone phone2 phone3 \
+        telefon telefonnummer telefon1 telefonprivat festnetz mobil mobiltelefon mobilnummer handy handynummer telefon2 \
+        telefono numerodetelefono telefono1 telefonofijo movil telefonomovil celular telefono2",
+    // The further columns of a field take its next unused column names.
+    Phone2 "phone_2" "",
+    Phone3 "phone_3" "",
+    Address "address" "address address1 addressline1 street street1 streetaddress strasse strassehausnummer \
+        strasseundhausnummer strassenr anschrift adresse direccion domicilio calle",
+    HouseNumber "house_number" "housenumber houseno streetnumber hausnummer hausnr numeroexterior",
+    Address2 "address_2" "address2 addressline2 street2 apartment apt suite adresszusatz adresse2 direccion2 piso",
+    Address3 "address_3" "address3 addressline3 street3 adresse3 direccion3 colonia",
+    PostalCode "postal_code" "postalcode zip zipcode postcode zippostalcode plz postleitzahl codigopostal cp",
+    City "city" "city town towncity citytown suburb wohnort ort stadt ciudad localidad poblacion",
+    State "state" "state province stateprovince county region bundesland bundesstaat provincia estado",
+    Country "country" "country land pais",
+    Note "note" "note notes staffnote customernote customernotes comment comments remarks notiz notizen bemerkung \
+        bemerkungen anmerkung anmerkungen kommentar nota notas observaciones comentario comentarios",
+    Note2 "note_2" "",
     // Only subscriber lists have the fields from here on.
     Series "series" "series",
     CustomerNo "customer_no" "customerno",
 }
+
+/// The fields of contact details, each with the field that it completes.
+const CONTACT_FIELDS: [(Field, Field); 13] = [
+    (Field::Phone, Field::Phone),
+    (Field::Phone2, Field::Phone),
+    (Field::Phone3, Field::Phone),
+    (Field::Address, Field::Address),
+    (Field::PostalCode, Field::PostalCode),
+    (Field::City, Field::City),
+    (Field::HouseNumber, Field::Address),
+    (Field::Address2, Field::Address),
+    (Field::Address3, Field::Address),
+    (Field::State, Field::City),
+    (Field::Country, Field::City),
+    (Field::Note, Field::Note),
+    (Field::Note2, Field::Note),
+];
+/// Exports with several postal addresses put one of these before the column names. The earliest one wins.
+const ADDRESS_PREFIXES: [&str; 7] =
+    ["", "mailing", "home", "billing", "shipping", "invoiceaddress", "rechnungsadresse"];
 
 /// A field of one kind of spreadsheet, declared with `fields!`.
 pub(crate) trait SheetField: Copy + Ord + 'static {
@@ -89,6 +124,11 @@ pub(crate) trait SheetField: Copy + Ord + 'static {
     const EXPORTS: &'static [Export<Self>] = &[];
     /// The field that a column of check-in lists can be mapped to.
     const CHECK_IN: Option<Self> = None;
+    /// The fields that are detected last, and only among the unused columns. Each is paired with itself, or with a field
+    /// that it completes, and without which it is not detected.
+    const CONTACT_FIELDS: &'static [(Self, Self)] = &[];
+    /// The field whose column decides which of several postal addresses is read.
+    const STREET: Option<Self> = None;
 
     fn from_column(name: &str) -> Option<Self> {
         let name = normalize(name);
@@ -113,6 +153,8 @@ impl SheetField for Field {
     const NAMED_IN_VALUES: &'static [Self] = &[Self::OrderStatus];
     const EXPORTS: &'static [Export<Self>] = &EXPORTS;
     const CHECK_IN: Option<Self> = Some(Self::CheckedIn);
+    const CONTACT_FIELDS: &'static [(Self, Self)] = &CONTACT_FIELDS;
+    const STREET: Option<Self> = Some(Self::Address);
 }
 
 /// Another ticket shop's export.
@@ -192,6 +234,7 @@ impl<F: SheetField> Columns<F> {
                         names.iter().position(|other| other == name).or_else(|| find(&normalize(name)));
                     Some(found.ok_or_else(|| format!("the file has no column {}", QuotedText(name)))?)
                 }
+                None if F::CONTACT_FIELDS.iter().any(|entry| entry.0 == field) => None,
                 None => {
                     let own = export.and_then(|export| export.aliases.iter().find(|entry| entry.0 == field));
                     find_any(own.map_or(usual, |entry| entry.1))
@@ -199,6 +242,7 @@ impl<F: SheetField> Columns<F> {
             };
             positions.extend(position.map(|position| (field, position)));
         }
+        detect_contacts(&normalized, chosen, &mut positions);
         let has_check_in_lists = find_any(CHECK_IN_LISTS)
             .zip(F::CHECK_IN)
             .is_some_and(|(position, field)| positions.get(&field) == Some(&position));
@@ -207,6 +251,33 @@ impl<F: SheetField> Columns<F> {
 
     pub(crate) fn has(&self, field: F) -> bool {
         self.positions.contains_key(&field)
+    }
+}
+
+/// Adds the [contact fields](SheetField::CONTACT_FIELDS) that are not `chosen`. `names` are normalized.
+fn detect_contacts<F: SheetField>(
+    names: &[String],
+    chosen: &BTreeMap<String, String>,
+    positions: &mut BTreeMap<F, usize>,
+) {
+    let aliases = |field: F| F::ALIASES.iter().find(|entry| entry.0 == field).map_or("", |entry| entry.1);
+    let columns = |prefix: &'static str, aliases: &'static str| {
+        let find = move |alias| names.iter().position(|name| name.strip_prefix(prefix) == Some(alias));
+        aliases.split_whitespace().filter_map(find)
+    };
+    let is_street = |position: usize| {
+        F::STREET.and_then(|street| positions.get(&street)).is_none_or(|own| *own == position)
+    };
+    let street_aliases = F::STREET.map_or("", aliases);
+    let prefix = ADDRESS_PREFIXES.into_iter().find(|prefix| columns(prefix, street_aliases).any(is_street));
+    for &(field, main) in F::CONTACT_FIELDS {
+        if chosen.contains_key(field.api_name()) || (field != main && !positions.contains_key(&main)) {
+            continue;
+        }
+        let usual = if aliases(field).is_empty() { aliases(main) } else { aliases(field) };
+        let mut candidates = columns(prefix.unwrap_or_default(), usual).chain(columns("", usual));
+        let unused = candidates.find(|position| !positions.values().any(|used| used == position));
+        positions.extend(unused.map(|position| (field, position)));
     }
 }
 

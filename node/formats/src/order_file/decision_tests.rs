@@ -8,12 +8,12 @@ use super::mapping::ValueList;
 use super::seats::SeatFinder;
 use super::*;
 
-fn interactive(values: Value) -> ReadOptions {
+pub(super) fn interactive(values: Value) -> ReadOptions {
     let values = serde_json::from_value(values).unwrap();
     ReadOptions { values, is_interactive: true, detects_contacts: true, ..ReadOptions::default() }
 }
 
-fn read_subscribers(text: &str, options: &ReadOptions) -> (Vec<Subscriber>, OrderFile) {
+pub(super) fn read_subscribers(text: &str, options: &ReadOptions) -> (Vec<Subscriber>, OrderFile) {
     let prices =
         ["adult", "student"].map(|name| PackagePrice::new("best".to_owned(), name.to_owned(), 9_000));
     let (mut found, file) =

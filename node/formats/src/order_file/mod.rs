@@ -6,12 +6,16 @@
 mod buyers;
 pub(crate) mod columns;
 #[cfg(test)]
+mod contact_tests;
+mod contacts;
+#[cfg(test)]
 mod decision_tests;
 mod decisions;
 pub(crate) mod mapping;
 mod orders;
 mod parties;
 mod performances;
+mod postal;
 pub(crate) mod preview;
 mod seats;
 pub mod subscribers;
@@ -67,6 +71,8 @@ pub struct ReadOptions {
     pub is_interactive: bool,
     /// Whether to detect the columns of contact details, which a ledger stores from feature level 21 on.
     pub detects_contacts: bool,
+    /// The ISO 3166 code of a series' venue, which orders its subscribers' postal addresses. Tickets use their own venue's.
+    pub country: String,
 }
 
 /// The content of a file.

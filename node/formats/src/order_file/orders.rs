@@ -7,15 +7,17 @@ use std::rc::Rc;
 use marquee_cluster::replica::Replica;
 use marquee_ledger::command::{SeatOrArea, Secret};
 use marquee_ledger::contact::ContactInput;
+use marquee_ledger::customers::is_same_text;
 use marquee_ledger::imported_orders::{ImportedOrder, ImportedTicket, MAX_BATCH_TICKETS};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::{HallId, PerformanceId};
-use marquee_services::selling::order_imports::FileOrder;
+use marquee_services::selling::order_imports::{FileOrder, contradicts};
 use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::seat_map::SeatMap;
 use marquee_state::keys::random_bytes;
+use marquee_state::quoted::QuotedText;
 
-use super::buyers::{add_contact, describe_buyer};
+use super::buyers::describe_buyer;
 use super::columns::Field;
 use super::decisions::{RowDecider, RowTarget};
 use super::mapping::{Omission, require};
@@ -104,6 +106,7 @@ impl<'a> OrderBuilder<'a> {
         let buyer = tickets[0].is_valid.then(|| self.file.read_buyer(row)).transpose()?;
         let is_valid = buyer.is_some();
         let placed_at_ms = self.order_time_ms(row, &performance);
+        let contact = if is_valid { self.read_contact(row, &performance) } else { ContactInput::default() };
         let (seen, orders) = (self.seen.entry(performance.id).or_default(), &mut self.orders);
         seen.claim(row, &tickets)?;
         // Like the ledger, ignore a reference's leading zeros.
@@ -118,7 +121,7 @@ impl<'a> OrderBuilder<'a> {
             return Err(row.error(Field::Order, &detail).into());
         }
         if let Some(buyer) = buyer {
-            add_buyer(order, buyer, row, &mut self.file);
+            add_buyer(order, buyer, &contact, row, &mut self.file);
         }
         order.placed_at_ms = order.placed_at_ms.or(placed_at_ms);
         // Most orders have one or two tickets, and `push` alone would allocate room for four.
@@ -158,6 +161,9 @@ impl<'a> OrderBuilder<'a> {
                 let detail =
                     "a barcode admits only one person of its row: e-mail the new tickets to their buyers";
                 self.file.note_once(row.line, Field::Barcode, detail);
+            }
+            if row.has(Field::Price) && row.get(Field::Price).is_empty() {
+                self.file.note_once(row.line, Field::Price, "tickets with an empty price cost 0");
             }
             prices = list.prices(row, places.len(), performance.sale.currency)?;
         }
@@ -199,6 +205,16 @@ impl<'a> OrderBuilder<'a> {
         ];
         cells.extend(describe_buyer(&order.buyer, &order.contact));
         self.file.add_sample(line, cells);
+    }
+
+    fn read_contact(&mut self, row: &Row<'_>, performance: &Performance) -> ContactInput {
+        let country = self
+            .replica
+            .catalog_cache()
+            .read()
+            .venue(performance.venue)
+            .map(|venue| venue.facts.country.clone());
+        self.file.read_contact(row, &country.unwrap_or_default())
     }
 
     fn order_time_ms(&mut self, row: &Row<'_>, performance: &Performance) -> Option<u64> {
@@ -271,20 +287,51 @@ impl SeenRows {
 
 /// The first valid row with an e-mail address names the buyer. Consent applies only to its own row's e-mail address,
 /// and contact details only to its own row's person.
-fn add_buyer(order: &mut ImportedOrder, buyer: Buyer, row: &Row<'_>, file: &mut OrderFile) {
-    let mut is_same_person = buyer.name == order.buyer.name;
-    if !order.buyer.email.is_empty() {
-        order.has_consent &= buyer.email != order.buyer.email || row.has_consent();
-        is_same_person &= buyer.email.is_empty() || buyer.email == order.buyer.email;
-    } else if !buyer.email.is_empty() || order.buyer.name.is_empty() {
+fn add_buyer(
+    order: &mut ImportedOrder,
+    buyer: Buyer,
+    contact: &ContactInput,
+    row: &Row<'_>,
+    file: &mut OrderFile,
+) {
+    // Exports often have the buyer only in an order's first row.
+    let is_anonymous = buyer.name.is_empty() && buyer.email.is_empty();
+    let agrees = if buyer.email.is_empty() || order.buyer.email.is_empty() {
+        !contradicts(&buyer, &order.contact, contact)
+    } else {
+        buyer.email == order.buyer.email
+    };
+    let is_same_person = agrees && (is_anonymous || is_same_text(&buyer.name, &order.buyer.name));
+    let replaces_buyer =
+        order.buyer.email.is_empty() && (!buyer.email.is_empty() || order.buyer.name.is_empty());
+    if replaces_buyer {
         order.has_consent = !buyer.email.is_empty() && row.has_consent();
         order.buyer = buyer;
-        if !std::mem::replace(&mut is_same_person, true) {
-            order.contact = ContactInput::default();
-        }
+    } else if !order.buyer.email.is_empty() {
+        order.has_consent &= buyer.email != order.buyer.email || row.has_consent();
     }
     if is_same_person {
-        add_contact(&mut order.contact, row, file);
+        file.add_details(row, &mut order.contact, contact);
+        return;
+    }
+    let other =
+        if replaces_buyer { std::mem::replace(&mut order.contact, contact.clone()) } else { contact.clone() };
+    // Many exports repeat the buyer's details beside each attendee.
+    for (field, own, other) in [
+        (Field::Phone, &order.contact.phone, other.phone),
+        (Field::Address, &order.contact.address, other.address),
+        (Field::Note, &order.contact.note, other.note),
+    ] {
+        if let Some(value) =
+            other.filter(|value| !own.as_ref().is_some_and(|own| own.contains(value.as_str())))
+        {
+            let value = value.replace('\n', ", ");
+            let detail = format!(
+                "{} is not imported, because it belongs to another person than the order's buyer",
+                QuotedText(&value)
+            );
+            file.note_cell(row, field.name(), detail);
+        }
     }
 }
 

@@ -138,3 +138,14 @@ pub(crate) fn without_zero_decimals(text: &str) -> &str {
         Some(_) | None => text,
     }
 }
+
+/// Returns the digits of a number such as `9,044`, or `None` for any other text.
+pub(crate) fn without_digit_grouping(text: &str, separators: &[char]) -> Option<String> {
+    let (first, rest) = text.split_once(separators)?;
+    let digits = text.replace(separators, "");
+    let is_grouped = (1..=3).contains(&first.len())
+        && !first.starts_with('0')
+        && rest.split(separators).all(|group| group.len() == 3)
+        && digits.bytes().all(|byte| byte.is_ascii_digit());
+    is_grouped.then_some(digits)
+}

@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use marquee_ledger::command::SeatOrArea;
+use marquee_ledger::contact::ContactInput;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackagePrice, Subscriber};
 use marquee_search::fold::fold;
+use marquee_services::selling::order_imports::{People, contradicts};
 use marquee_state::catalog::seat_map::SeatMap;
 
-use super::buyers::{add_contact, describe_buyer};
+use super::buyers::describe_buyer;
 use super::columns::Field;
 use super::decisions::find_ticket_type;
 use super::mapping::{Decision, IMPORT, ImportValueKind, Omission, ValueList, require};
@@ -36,10 +38,18 @@ pub const FIELD_NAMES: &[&str] = &[
     "series",
     "customer_no",
     "phone",
+    "phone_2",
+    "phone_3",
     "address",
+    "house_number",
+    "address_2",
+    "address_3",
     "postal_code",
     "city",
+    "state",
+    "country",
     "note",
+    "note_2",
 ];
 
 const NOTED_STATUSES_MAX: usize = 20;
@@ -54,10 +64,13 @@ struct SubscriberReader<'a> {
     file: OrderFile,
     /// The line of each numbered seat so far.
     lines: BTreeMap<SeatOrArea, usize>,
-    /// By e-mail address, name and customer number.
-    people: BTreeMap<[String; 3], Person>,
-    /// The buyer and the customer number of the previous row.
-    previous: (Buyer, String),
+    people: People,
+    /// By their index in `people`.
+    subscribers: BTreeMap<usize, Person>,
+    /// The first line of each name and customer number.
+    first_lines: BTreeMap<[String; 2], usize>,
+    /// The buyer, the customer number and the details so far of the previous row's person.
+    previous: (Buyer, String, ContactInput),
     noted_statuses: BTreeSet<String>,
 }
 
@@ -82,8 +95,8 @@ pub fn read(
 }
 
 /// Returns each subscriber with their first line, and the file's columns and errors. Rows with the same name, e-mail
-/// address and customer number are one subscriber, who is left out if any of their seats is invalid. `series` is the
-/// name of the series.
+/// address and customer number are one subscriber, unless their contact details contradict each other. A subscriber is
+/// left out if any of their seats is invalid. `series` is the name of the series.
 ///
 /// # Errors
 /// Returns a message if the file is unreadable or too large, or a chosen column does not exist.
@@ -106,7 +119,9 @@ pub fn read_with_options(
         list: ValueList::new(options),
         file,
         lines: BTreeMap::new(),
-        people: BTreeMap::new(),
+        people: People::default(),
+        subscribers: BTreeMap::new(),
+        first_lines: BTreeMap::new(),
         previous: Default::default(),
         noted_statuses: BTreeSet::new(),
     };
@@ -117,7 +132,7 @@ pub fn read_with_options(
     }
     let mut file = reader.file;
     reader.list.finish(&mut file, table.header_line);
-    let valid = reader.people.into_values().filter(|person| person.is_valid);
+    let valid = reader.subscribers.into_values().filter(|person| person.is_valid);
     let found: Vec<(usize, Subscriber)> =
         valid.map(|person| (person.first_line, person.subscriber)).collect();
     add_samples(&mut file, &found, map);
@@ -131,20 +146,31 @@ impl SubscriberReader<'_> {
         }
         let series = self.series(row).transpose().ok_or(Omission::LeftOut)?;
         let status = self.status(row).transpose().ok_or(Omission::LeftOut)?;
-        let (buyer, number) = self.read_person(row)?;
+        let (buyer, number, contact) = self.read_person(row)?;
         // Reading the seats of an undecided row lists its other values, so that the seller can decide them together.
         let seats = self.read_seats(row);
         let seats = require(series.and(status).map(Some)).and(seats).and_then(|seats| self.claim(row, seats));
         if matches!(seats, Err(Omission::LeftOut)) {
+            self.previous = (buyer, number, contact);
             return Err(Omission::LeftOut);
         }
-        let key = [buyer.email.to_lowercase(), buyer.name.to_lowercase(), number];
-        let person = self.people.entry(key).or_insert_with(|| Person {
+        let index = self.people.find(&buyer, &number, &contact);
+        self.file.add_details(row, self.people.details(index), &contact);
+        self.previous = (buyer.clone(), number.clone(), self.people.details(index).clone());
+        let key = [buyer.name.to_lowercase(), number];
+        let namesake = *self.first_lines.entry(key).or_insert(row.line);
+        if namesake != row.line && !buyer.name.is_empty() && !self.subscribers.contains_key(&index) {
+            let detail = format!(
+                "line {namesake} has the same name, but other contact details, so this is a separate subscriber"
+            );
+            self.file.note_cell(row, Field::Name.name(), detail);
+        }
+        let person = self.subscribers.entry(index).or_insert_with(|| Person {
             first_line: row.line,
             subscriber: Subscriber::new(buyer, Vec::new()),
             is_valid: true,
         });
-        add_contact(&mut person.subscriber.contact, row, &mut self.file);
+        person.subscriber.contact.clone_from(self.people.details(index));
         person.is_valid &= seats.is_ok();
         person.subscriber.seats.extend(seats?);
         Ok(())
@@ -187,8 +213,8 @@ impl SubscriberReader<'_> {
         self.list.status(row, stated)
     }
 
-    /// Returns a row's buyer and customer number.
-    fn read_person(&mut self, row: &Row<'_>) -> Result<(Buyer, String), CellError> {
+    /// Returns a row's buyer, customer number and contact details.
+    fn read_person(&mut self, row: &Row<'_>) -> Result<(Buyer, String, ContactInput), CellError> {
         row.check_length(Field::Name)?;
         let mut buyer = self.file.read_buyer(row)?;
         // A doubled or non-breaking space must not split a subscriber in two.
@@ -197,17 +223,18 @@ impl SubscriberReader<'_> {
             return Err((Field::Name, "every row needs a name or an e-mail address".to_owned()));
         }
         let mut number = row.get(Field::CustomerNo).to_owned();
-        let (previous, previous_number) = &self.previous;
+        let contact = self.file.read_contact(row, &self.list.options.country);
+        let (previous, previous_number, previous_contact) = &self.previous;
         // Lists often have the e-mail address and the number only beside a person's first seat.
         if buyer.name == previous.name
             && (number.is_empty() || number == *previous_number)
             && (buyer.email.is_empty() || buyer.email == previous.email)
+            && !contradicts(&buyer, previous_contact, &contact)
         {
             buyer.email.clone_from(&previous.email);
             number.clone_from(previous_number);
         }
-        self.previous = (buyer, number);
-        Ok(self.previous.clone())
+        Ok((buyer, number, contact))
     }
 
     /// Returns a row's seats, each with the key of its ticket type, which defaults to the first one with a price.

@@ -9,6 +9,7 @@ use flate2::bufread::MultiGzDecoder;
 use marquee_search::fold::fold;
 
 use super::columns::{Columns, Field, SheetField};
+use super::mapping::CELL_BYTES_MAX;
 use super::{ROWS_MAX, TEXT_BYTES_MAX};
 use crate::csv_table::header::{COLUMNS_MAX, HEADER_SEARCH_LINES, detect_separator};
 use crate::csv_table::{TOTALS_ROW_WORDS, record_line_number, size};
@@ -26,6 +27,8 @@ pub(crate) const WORKBOOK: TableKind = TableKind {
     unpacked_bytes_max: 400 << 20,
 };
 const GZIP_SIGNATURE: &[u8] = b"\x1f\x8b";
+/// Cells that mean "the same as above". With a capital letter, Ditto is a surname.
+const DITTO_MARKS: [&str; 9] = ["\"", "''", "”", "“", "„", "〃", "-\"-", "ditto", "dito"];
 
 pub(crate) struct Table<F: 'static = Field> {
     /// The CSV text from the header row on.
@@ -36,6 +39,7 @@ pub(crate) struct Table<F: 'static = Field> {
     pub(crate) columns: Columns<F>,
     /// Notes on the decoding, each with its line number.
     pub(crate) notes: Vec<(usize, String)>,
+    has_ditto_marks: bool,
 }
 
 pub(crate) struct Row<'t, F: 'static = Field> {
@@ -59,18 +63,29 @@ impl<F: SheetField> Table<F> {
             .map_err(|(line, detail)| format!("line {}: {detail}", line + above as u64))?;
         let header = reader(&text, separator).headers().map_err(|error| error.to_string())?.clone();
         let columns = Columns::new(&header, chosen)?;
-        let table = Self { text, separator, header, header_line: above + 1, columns, notes };
-        if table.rows().nth(ROWS_MAX).is_some() {
-            return Err(format!("the file has more than {ROWS_MAX} rows: split it into several files"));
+        let header_line = above + 1;
+        let mut table = Self { text, separator, header, header_line, columns, notes, has_ditto_marks: false };
+        let mut ditto_line = None;
+        for (index, row) in table.rows().enumerate() {
+            if index == ROWS_MAX {
+                return Err(format!("the file has more than {ROWS_MAX} rows: split it into several files"));
+            }
+            if ditto_line.is_none() && row.record.iter().any(is_ditto_mark) {
+                ditto_line = Some(row.line);
+            }
+        }
+        if let Some(line) = ditto_line {
+            table.has_ditto_marks = true;
+            table.notes.push((line, "ditto marks are read as the value above them".to_owned()));
         }
         Ok(table)
     }
 
-    /// Leaves out blank rows, repeated header rows and totals.
+    /// Leaves out blank rows, repeated header rows and totals, and replaces ditto marks.
     pub(crate) fn rows(&self) -> impl Iterator<Item = Row<'_, F>> {
         // A flexible reader cannot fail on text in memory.
         let records = reader(&self.text, self.separator).into_records().map_while(Result::ok);
-        records.filter_map(move |record| {
+        let rows = records.filter_map(move |record| {
             let first = record.iter().find(|cell| !cell.trim().is_empty())?;
             let may_be_total = TOTALS_ROW_WORDS.contains(&fold(first).as_str());
             let line = self.header_line - 1 + record_line_number(&record, &self.text) as usize;
@@ -80,6 +95,14 @@ impl<F: SheetField> Table<F> {
                     row.get(*field).is_empty() || TOTALS_ROW_WORDS.contains(&fold(row.get(*field)).as_str())
                 });
             (!is_total && row.record != self.header).then_some(row)
+        });
+        let mut above = StringRecord::new();
+        rows.map(move |mut row| {
+            if self.has_ditto_marks {
+                above = replace_ditto_marks(&row.record, &above);
+                row.record.clone_from(&above);
+            }
+            row
         })
     }
 }
@@ -116,6 +139,19 @@ impl<F: SheetField> Row<'_, F> {
         }
         Ok(())
     }
+}
+
+fn is_ditto_mark(cell: &str) -> bool {
+    DITTO_MARKS.contains(&cell.trim())
+}
+
+/// A mark below a long cell stays, because repeating that cell could multiply the file's size.
+fn replace_ditto_marks(record: &StringRecord, above: &StringRecord) -> StringRecord {
+    let cells = record.iter().enumerate().map(|(position, cell)| {
+        let upper = above.get(position).unwrap_or_default();
+        if is_ditto_mark(cell) && upper.len() <= CELL_BYTES_MAX { upper } else { cell }
+    });
+    cells.collect()
 }
 
 fn reader(text: &str, separator: u8) -> Reader<&[u8]> {

@@ -66,9 +66,9 @@ impl Row<'_> {
         Ok(if is_used { Status::CheckedIn } else { status })
     }
 
-    /// Returns the price in minor units of the performance's currency.
+    /// Returns the price in minor units of the performance's currency. An empty cell, as for a comp, is 0.
     pub(super) fn price(&self, currency: &str) -> Result<i64, CellError> {
-        if !self.has(Field::Price) {
+        if self.get(Field::Price).is_empty() {
             return Ok(0);
         }
         let stated = self.get(Field::Currency);
@@ -129,17 +129,16 @@ impl<F: SheetField> Row<'_, F> {
         }
     }
 
-    /// Returns a barcode or an order reference, without the `="007"` or `'007` that protects it in a spreadsheet.
+    /// Returns a barcode or an order reference.
     pub(crate) fn code(&self, field: F) -> Result<&str, (F, String)> {
         let text = self.get(field);
-        if is_scientific(text) || [workbook::STRUCK, workbook::NO_RESULT].contains(&text) {
+        if is_unreadable(text) {
             return Err(self.error(field, "was changed by a spreadsheet: import the original export"));
         }
         if text.len() > MAX_TEXT_BYTES || text.contains(char::is_control) {
             return Err(self.error(field, &format!("must be one line of at most {MAX_TEXT_BYTES} bytes")));
         }
-        let formula = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
-        Ok(formula.or_else(|| text.strip_prefix('\'')).unwrap_or(text))
+        Ok(unprotect(text))
     }
 
     /// Returns an error that starts with the cell's text.
@@ -165,6 +164,17 @@ pub(crate) fn is_ambiguous_date(text: &str, detector: ConventionDetector) -> boo
     let dates =
         DATE_ORDER_COUNTRIES.map(|country| datetime::parse_date(&date, detector.day_month_order(country)));
     matches!(dates, [Ok(day_first), Ok(month_first)] if day_first != month_first)
+}
+
+/// Returns whether a spreadsheet has rounded a code, or the workbook has no value for the cell.
+pub(super) fn is_unreadable(text: &str) -> bool {
+    is_scientific(text) || [workbook::STRUCK, workbook::NO_RESULT].contains(&text)
+}
+
+/// Removes the marks of `="007"` or `'007`, which protect a leading zero or plus sign in a spreadsheet.
+pub(super) fn unprotect(text: &str) -> &str {
+    let formula = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
+    formula.or_else(|| text.strip_prefix('\'')).unwrap_or(text)
 }
 
 fn is_one_of(words: &str, folded: &str) -> bool {

@@ -231,7 +231,7 @@ impl SheetImportResult {
             amounts,
             error_count: file.report.error_count,
             errors: file.report.errors(),
-            notes: file.notes,
+            notes: [file.notes.as_slice(), file.report.notes()].concat(),
         }
     }
 }

@@ -172,7 +172,8 @@ async fn import_orders(
         deadline,
     )
     .await?;
-    let notes = file.notes.iter().cloned().chain(warnings(&progress)).collect();
+    let notes =
+        file.notes.iter().chain(progress.report.notes()).cloned().chain(warnings(&progress)).collect();
     let report = progress.report;
     let amounts = report.amounts.iter().map(|(currency, amount)| OrderImportAmount::new(*amount, *currency));
     let result = OrderImportResult {

@@ -12,6 +12,7 @@ pub(crate) mod documents;
 mod early_refusals;
 mod forecast;
 mod holds;
+mod imported_details;
 pub(crate) mod order_imports;
 mod order_input;
 pub(crate) mod order_lines;

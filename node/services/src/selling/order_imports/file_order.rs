@@ -3,6 +3,8 @@
 use marquee_ledger::imported_orders::{ImportId, ImportedOrder, RowVerdict};
 use marquee_ledger::{Currency, PerformanceId};
 
+use super::customers::ImportedPerson;
+
 /// The rows of a file that share a performance and a reference.
 ///
 /// The database's cache grows during an import, so memory use peaks at its end. A submitted order is therefore
@@ -60,6 +62,16 @@ impl FileOrder {
 
     pub(super) fn expect_order(&self) -> &ImportedOrder {
         self.order().expect("a dropped order is neither pending nor previewed again")
+    }
+
+    /// Returns the buyer if the import stores their details. Without an e-mail address, only the file has the details
+    /// that an interrupted import has stored, so imported orders count too.
+    pub(super) fn person_with_details(&mut self) -> Option<ImportedPerson<'_>> {
+        let is_new = self.rows.iter().any(|row| row.verdict == RowVerdict::Imported);
+        let line = self.rows.first()?.line;
+        let ImportedOrder { buyer, contact, .. } = self.order.as_deref_mut()?;
+        let counts = if buyer.email.is_empty() { !buyer.name.is_empty() } else { is_new };
+        (counts && !contact.is_empty()).then_some(ImportedPerson { line, buyer, contact })
     }
 
     pub(super) fn remove_email(&mut self) {

@@ -4,8 +4,10 @@
 //! call continues on any node, and no node stores the file.
 
 mod allowance;
+mod customers;
 mod file_order;
 mod history;
+mod people;
 mod report;
 mod subscribers;
 mod unlisted;
@@ -26,6 +28,7 @@ use tokio::time::Instant;
 
 pub use self::file_order::FileOrder;
 pub use self::history::{OrderImportSummary, list_imports, undo_import};
+pub use self::people::{People, contradicts, join_details};
 pub use self::report::{ImportReport, OrderImportCounts};
 pub use self::subscribers::import_subscriber_file;
 pub use self::unlisted::{UnlistedTicket, UnlistedTickets};
@@ -87,6 +90,7 @@ pub async fn import_orders(
 ) -> Result<ImportProgress, Problem> {
     let options = ImportOptions { name: validate_line(&options.name, "name", NAME_CHARS_MAX)?, ..options };
     authorize(context, seller, orders)?;
+    let mut report = report;
     let mut unlisted = None;
     if needs_preview(context, seller, orders, &options).await? {
         if orders.iter().any(FileOrder::is_dropped) {
@@ -95,6 +99,7 @@ pub async fn import_orders(
         }
         preview(context.replica(), orders).await?;
         allowance::apply_allowance(context.replica(), seller, orders).await;
+        customers::join_order_details(context.replica(), seller, orders, &mut report).await?;
         unlisted = unlisted::find_unlisted(context.replica(), orders).await?;
     }
     let emails = orders.iter().filter(|entry| entry.has_new_recipient()).count();

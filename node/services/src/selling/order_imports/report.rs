@@ -11,7 +11,7 @@ use super::FileOrder;
 use crate::problem::FieldError;
 use crate::{Problem, kinds};
 
-/// Maximum number of errors that a report lists. It counts all of them.
+/// Maximum number of errors that a report lists, and of notes. It counts all errors.
 const LISTED_ERRORS_MAX: usize = 1_000;
 
 /// The number of rows by their result. Rows with errors are not included.
@@ -41,6 +41,7 @@ pub struct ImportReport {
     pub error_count: usize,
     /// The first errors, by line and field.
     errors: BTreeMap<(usize, &'static str), String>,
+    notes: Vec<FieldError>,
 }
 
 impl ImportReport {
@@ -64,6 +65,12 @@ impl ImportReport {
         errors.collect()
     }
 
+    /// Returns the contact details that are left out because of another row or a stored customer.
+    #[must_use]
+    pub fn notes(&self) -> &[FieldError] {
+        &self.notes
+    }
+
     /// Returns the problem that rejects a file for its errors.
     #[must_use]
     pub fn into_problem(self) -> Problem {
@@ -71,6 +78,15 @@ impl ImportReport {
         self.errors.into_iter().fold(problem, |problem, ((line, field), detail)| {
             problem.with_field_error_at(line, field, detail)
         })
+    }
+
+    pub(super) fn add_note(&mut self, line: usize, field: &str, detail: String) {
+        let detail = match self.notes.len() {
+            ..LISTED_ERRORS_MAX => detail,
+            LISTED_ERRORS_MAX => "further contact details that are not imported are not listed".to_owned(),
+            _ => return,
+        };
+        self.notes.push(FieldError { pointer: field.to_owned(), detail, line: Some(line) });
     }
 
     pub(super) fn with_verdicts(mut self, orders: &[FileOrder]) -> Self {

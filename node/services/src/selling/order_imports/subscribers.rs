@@ -2,13 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use marquee_cluster::queries::order_imports::ImportedSubscribersQuery;
+use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
-use marquee_ledger::PackageId;
 use marquee_ledger::command::SeatOrArea;
-use marquee_ledger::packages::{RenewalStatus, Subscriber};
+use marquee_ledger::packages::{Renewal, RenewalStatus, Subscriber};
+use marquee_ledger::{PackageId, levels};
 use marquee_state::organizations::Permission;
+use marquee_state::partition::Partition;
 
-use super::{ImportOptions, ImportReport, allowance};
+use super::customers::{ImportedPerson, join_customer_details};
+use super::{ImportOptions, ImportReport, PREVIEW_ROWS, allowance};
 use crate::quotas::Quotas;
 use crate::selling::packages;
 use crate::{Problem, RequestContext, kinds};
@@ -41,25 +45,32 @@ pub async fn import_subscriber_file(
     let mut report = report;
     let mut new = Vec::new();
     let mut ids = BTreeSet::new();
-    for (line, mut subscriber) in subscribers {
+    let imported = find_imported(context.replica(), id, &subscribers, &known).await?;
+    for ((line, mut subscriber), is_imported) in subscribers.into_iter().zip(imported) {
         if let Err(refusal) = subscriber.check() {
             report.add_error(line, "name", refusal.to_string());
         } else if !ids.insert(subscriber.renewal_id(id)) {
             let detail = "another subscriber has the same name, e-mail address and standing tickets";
             report.add_error(line, "name", detail.to_owned());
-        } else if known.binary_search_by_key(&subscriber.renewal_id(id), |renewal| renewal.id).is_ok() {
+        } else if is_imported {
             report.tickets.imported += 1;
         } else if subscriber.seats.iter().any(|seat| kept.contains(&seat.0)) {
-            report.add_error(
-                line,
-                "seat",
-                "one of this subscriber's seats belongs to another renewal: release that first".to_owned(),
-            );
+            let detail = "one of this subscriber's seats belongs to another renewal: release that first, or correct its \
+                customer's name and e-mail address";
+            report.add_error(line, "seat", detail.to_owned());
         } else {
             context.locale().tag().clone_into(&mut subscriber.buyer.language);
-            new.push(subscriber);
+            new.push((line, subscriber));
         }
     }
+    // Each subscriber without an e-mail address becomes a customer of their own.
+    let records = new
+        .iter_mut()
+        .filter(|(_line, subscriber)| !subscriber.buyer.email.is_empty() && !subscriber.contact.is_empty())
+        .map(|(line, Subscriber { buyer, contact, .. })| ImportedPerson { line: *line, buyer, contact })
+        .collect();
+    join_customer_details(context.replica(), id.partition(), package.seller, records, &mut report).await?;
+    let new: Vec<Subscriber> = new.into_iter().map(|(_line, subscriber)| subscriber).collect();
     let emails = new.iter().filter(|subscriber| !subscriber.buyer.email.is_empty()).count();
     let left = allowance::remaining(context.replica(), package.seller).await;
     if emails > left {
@@ -78,4 +89,25 @@ pub async fn import_subscriber_file(
         quotas.enforce(None, packages::import_subscribers(context, id, new)).await?;
     }
     Ok(report)
+}
+
+/// Returns for each subscriber whether the ledger would skip them. `known` is sorted by id.
+async fn find_imported(
+    replica: &Replica,
+    id: PackageId,
+    subscribers: &[(usize, Subscriber)],
+    known: &[Renewal],
+) -> Result<Vec<bool>, Problem> {
+    if replica.feature_level() < levels::CUSTOMERS {
+        let ids = subscribers.iter().map(|(_line, subscriber)| subscriber.renewal_id(id));
+        return Ok(ids.map(|id| known.binary_search_by_key(&id, |renewal| renewal.id).is_ok()).collect());
+    }
+    let mut imported = Vec::new();
+    for chunk in subscribers.chunks(PREVIEW_ROWS) {
+        let chunk = chunk.iter().map(|(_line, subscriber)| subscriber.clone()).collect();
+        let query = ImportedSubscribersQuery::new(id, chunk);
+        let partition = Partition::Venue(id.partition());
+        imported.extend(replica.context().query_extended(replica.id(), partition, query).await?);
+    }
+    Ok(imported)
 }
