@@ -124,10 +124,10 @@ impl Erasure {
     /// Returns the action for the operator's list, and its target, which can be empty.
     pub(super) fn describe(&self) -> (&'static str, String) {
         match self {
-            Self::Ledger { .. } => match self.anonymization().map(|found| found.orders).as_deref() {
+            Self::Ledger { command, .. } => match self.anonymization().map(|found| found.orders).as_deref() {
                 Some([order]) => ("erased personal data from", order.to_string()),
                 Some(orders) => ("erased personal data from", counted(orders.len(), "order", "orders")),
-                None => ("redacted receipts", String::new()),
+                None => describe_other(command),
             },
             Self::Account { account, .. } => ("deleted account", AccountId(*account).to_string()),
             Self::Emails { .. } => ("deleted a recipient's e-mail records", String::new()),
@@ -174,6 +174,23 @@ impl Erasure {
             at_ms,
             command: encode_command(&Command::Ledger(Request { key: None, command })),
         })
+    }
+}
+
+/// Describes a ledger erasure that does not anonymize orders.
+fn describe_other(command: &Bytes) -> (&'static str, String) {
+    let Some(LogCommand::Extended(_key, ExtendedCommand::Ledger(command))) = LogCommand::decode(command)
+    else {
+        return ("redacted receipts", String::new());
+    };
+    if let marquee_ledger::ExtendedCommand::Customer(erasure) = &command
+        && let marquee_ledger::customers::CustomerRef::Id(id) = erasure.customer
+    {
+        ("erased customer", id.to_string())
+    } else if matches!(command, marquee_ledger::ExtendedCommand::Package(_)) {
+        ("deleted a renewal", String::new())
+    } else {
+        ("removed names from tickets", String::new())
     }
 }
 

@@ -128,6 +128,10 @@ impl PersonQuery {
         &self.buyer
     }
 
+    pub(super) const fn is_shared(&self) -> bool {
+        self.is_shared
+    }
+
     /// Returns whether other venues can know the person.
     #[must_use]
     pub const fn has_email(&self) -> bool {

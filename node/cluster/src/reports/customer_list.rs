@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
-use marquee_ledger::FatalError;
 use marquee_ledger::contact::ContactDetails;
+use marquee_ledger::{FatalError, OrderId};
 use marquee_state::sales_index::SalesIndex;
 use marquee_state::sales_index::views::customers::is_purchase;
 use marquee_state::sales_index::views::orders::{OrderList, Recency, split_recency};
@@ -17,9 +17,10 @@ use serde::{Deserialize, Serialize};
 
 use super::keywords::Keywords;
 use super::name_search::NameSearch;
-use crate::queries::contacts::{ContactsQuery, CustomerRecords};
+use crate::queries::audiences::{Audience, AudienceMatchesQuery, AudienceMembersQuery};
 use crate::queries::customers::{Customer, CustomerCursor, CustomerReader, cursor_position};
 use crate::queries::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use crate::queries::listed_details::ListedDetails;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// The most candidates that a group returns at once.
@@ -54,6 +55,7 @@ pub struct CustomerScan {
     /// The query of the next batch.
     query: CandidatesQuery,
     consent: Option<bool>,
+    audience: Audience,
     batches: usize,
     /// The number of the batch that follows the first one in which consent was rare.
     consents_batch: Option<usize>,
@@ -103,6 +105,7 @@ impl CustomerScan {
             selection,
             query,
             consent,
+            audience: Audience::default(),
             batches: 0,
             consents_batch: None,
             is_finished: false,
@@ -115,6 +118,12 @@ impl CustomerScan {
     pub fn matching_substrings(mut self) -> Self {
         self.query.matches_substrings = !Keywords::new(&self.query.words).is_empty();
         self
+    }
+
+    /// Keeps only the customers of an audience. Its ticket filter requires feature level 22.
+    #[must_use]
+    pub fn within(self, audience: Audience) -> Self {
+        Self { audience, ..self }
     }
 
     /// Returns up to `limit` customers behind the cursor `after`.
@@ -146,10 +155,15 @@ impl CustomerScan {
     /// Returns the newest contact details of each customer.
     #[compile_once]
     pub async fn contacts(&mut self, customers: &[Customer]) -> Vec<ContactDetails> {
-        let query = ContactsQuery::new(customers.iter().map(|customer| customer.email.clone()).collect());
-        let (found, gaps) = self.replica.customer_records(&self.selection, query).await;
+        self.details(customers).await.into_iter().map(|details| details.contact).collect()
+    }
+
+    /// Returns the details of each customer's last buyer.
+    #[compile_once]
+    pub async fn details(&mut self, customers: &[Customer]) -> Vec<ListedDetails> {
+        let (found, gaps) = self.replica.listed_details(&self.selection, customers).await;
         self.add_gaps(gaps);
-        found.iter().map(CustomerRecords::contact).collect()
+        found
     }
 
     /// Returns the sales that the batches so far do not cover.
@@ -160,15 +174,20 @@ impl CustomerScan {
 
     #[compile_once]
     async fn read_batch(&mut self, count: usize) -> Vec<Customer> {
-        let Candidates { orders, stopped_at } = self.next_candidates(count).await;
-        let candidate_count = orders.len();
-        let emails: Vec<String> = orders.into_iter().map(|(_position, email)| email).collect();
+        let span_ms = self.audience.span_ms();
+        if let Some(span_ms) = &span_ms {
+            let end = (span_ms.end, OrderId(0));
+            self.query.after = Some(self.query.after.map_or(end, |after| after.min(end)));
+        }
+        let (emails, stopped_at) = self.next_emails(count).await;
+        let candidate_count = emails.len();
+        let emails = self.with_tickets(emails).await;
         let (totals, gaps) = self.replica.customer_totals(&self.selection, emails, self.query.as_of_ms).await;
         self.add_gaps(gaps);
         let (search, mut customers) = (Search::new(&self.query), Vec::<Customer>::new());
         for customer in totals {
             let last = customer.last_purchase;
-            let is_in_batch = last.is_some()
+            let is_in_batch = last.is_some_and(|last| self.audience.includes_last_purchase(last))
                 && last >= stopped_at
                 && (self.query.after.is_none() || last < self.query.after);
             if is_in_batch
@@ -179,12 +198,50 @@ impl CustomerScan {
                 customers.insert(index, customer);
             }
         }
-        (self.query.after, self.is_finished) = (stopped_at, stopped_at.is_none());
+        let start_ms = span_ms.map_or(0, |span_ms| span_ms.start);
+        self.query.after = stopped_at.filter(|(at_ms, _order)| *at_ms >= start_ms);
+        self.is_finished = self.query.after.is_none();
         self.batches += 1;
         if self.consent == Some(true) && customers.len() * RARE_CONSENT_RATIO <= candidate_count {
             self.consents_batch = self.consents_batch.or(Some(self.batches));
         }
         customers
+    }
+
+    /// Returns the e-mail addresses of the next batch, and the position at which it ends unless it is the last.
+    async fn next_emails(&mut self, count: usize) -> (Vec<String>, Option<CustomerCursor>) {
+        // The index names a small audience at once, however long ago its members bought.
+        if self.batches == 0 && !self.audience.tickets.is_empty() {
+            let query = AudienceMembersQuery(self.audience.tickets);
+            let (groups, gaps) = self.replica.query_index(&self.selection, query).await;
+            self.add_gaps(gaps);
+            if let Some(groups) = groups.into_iter().collect::<Option<Vec<_>>>() {
+                let members: BTreeSet<String> = groups.into_iter().flatten().collect();
+                if members.len() <= BATCH_CANDIDATES_MAX {
+                    return (members.into_iter().collect(), None);
+                }
+            }
+        }
+        let Candidates { orders, stopped_at } = self.next_candidates(count).await;
+        (orders.into_iter().map(|(_position, email)| email).collect(), stopped_at)
+    }
+
+    /// Keeps the e-mail addresses that meet each condition of the ticket filter in some group.
+    async fn with_tickets(&mut self, emails: Vec<String>) -> Vec<String> {
+        if self.audience.tickets.is_empty() || emails.is_empty() {
+            return emails;
+        }
+        let query = AudienceMatchesQuery { filter: self.audience.tickets, emails: emails.clone() };
+        let (groups, gaps) = self.replica.query_index(&self.selection, query).await;
+        self.add_gaps(gaps);
+        let mut kept = Vec::new();
+        for (index, email) in emails.into_iter().enumerate() {
+            let matches = || groups.iter().filter_map(|group| group.get(index));
+            if matches().any(|found| found.event) && matches().any(|found| found.season_ticket) {
+                kept.push(email);
+            }
+        }
+        kept
     }
 
     async fn next_candidates(&mut self, count: usize) -> Candidates {

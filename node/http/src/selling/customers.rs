@@ -1,12 +1,16 @@
-//! The customer list of an organization.
+//! The customer list of an organization, and the withdrawals of marketing consent.
 
 use axum::extract::State;
+use marquee_cluster::queries::listed_details::ListedDetails;
+use marquee_cluster::queries::withdrawals::Withdrawal;
 use marquee_ledger::OrderId;
 use marquee_ledger::marketing::MarketingChoice;
+use marquee_services::selling::reports::audiences::{AudienceParams, WithdrawalParams};
 use marquee_services::selling::reports::customers::Customer;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::contacts::ContactBody;
 use crate::api::references::MoneyBody;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Access, Pagination, Query, encode_cursor};
@@ -19,7 +23,9 @@ use crate::{App, routes};
 const SEARCH_CHARS_MAX: usize = 300;
 
 pub(crate) fn router(app: &App) -> Routes {
-    Routes::new(app).api_route(&routes::CUSTOMERS, routes!(list_customers))
+    Routes::new(app)
+        .api_route(&routes::CUSTOMERS, routes!(list_customers))
+        .api_route(&routes::CONSENT_WITHDRAWALS, routes!(list_withdrawals))
 }
 
 /// Returns the part of a search text that is used.
@@ -79,10 +85,15 @@ struct CustomerBody {
     marketing_consent: bool,
     /// Time at which the consent was last given or withdrawn; null if it never was, or was imported without a time.
     marketing_consent_at: Option<String>,
+    /// The booking with which the consent was last given; null without consent. Store it with a mailing list's contact,
+    /// because the withdrawal of an erased customer has no e-mail address.
+    #[schema(value_type = Option<String>)]
+    consent_booking_id: Option<OrderId>,
+    contact: ContactBody,
 }
 
 impl CustomerBody {
-    fn new(customer: &Customer) -> Self {
+    fn new(customer: &Customer, details: ListedDetails) -> Self {
         let spend = customer.net_spend.iter().map(|(currency, amount)| MoneyBody::new(*amount, *currency));
         Self {
             email: customer.email.clone(),
@@ -97,6 +108,8 @@ impl CustomerBody {
                 .marketing
                 .and_then(MarketingChoice::known_at_ms)
                 .map(format_timestamp),
+            consent_booking_id: details.consent_order(customer),
+            contact: details.contact.into(),
         }
     }
 }
@@ -117,13 +130,15 @@ struct CustomerListBody {
 /// List customers
 ///
 /// Returns one item for each e-mail address that has bought from your organization, latest purchase first. A member who is
-/// limited to venues sees only the purchases there. Erased buyers are not listed.
+/// limited to venues sees only the purchases there. Erased buyers are not listed. A customer must match all filters. If
+/// people share an e-mail address, `name` and `contact` are those of the latest buyer.
 #[utoipa::path(
     get, operation_id = "list_customers", path = routes::CUSTOMERS.path, tag = "organizing",
     params(
         ("q" = Option<String>, Query, description = "Words that the name or e-mail address must contain"),
         ("prefix" = Option<bool>, Query, description = "Match `q` only at the start of the e-mail address or of words in the name. This uses an index instead of reading all orders."),
         ("marketing_consent" = Option<bool>, Query, description = "Only customers with, or without, marketing consent"),
+        AudienceParams,
         Pagination,
     ),
     responses((status = 200, description = "A page of customers", body = CustomerListBody)),
@@ -132,16 +147,85 @@ async fn list_customers(
     State(app): State<App>,
     Access(grant): Access,
     Query(query): Query<CustomerQuery>,
+    Query(filters): Query<AudienceParams>,
     page: Pagination,
 ) -> Result<axum::Json<CustomerListBody>, Problem> {
     let (after, search) = (page.decode_cursor()?, truncate_search(&query.q));
-    let mut scan = app.selling.scan_customers(&grant, &search, query.marketing_consent);
+    let audience = app.selling.audience(&grant, &filters)?;
+    let mut scan = app.selling.scan_customers(&grant, &search, query.marketing_consent).within(audience);
     if !query.prefix {
         scan = scan.matching_substrings();
     }
     let list = scan.page(after, page.limit).await;
+    let details = scan.details(&list.customers).await;
+    let rows = list.customers.iter().zip(details);
     Ok(axum::Json(CustomerListBody {
-        items: list.customers.iter().map(CustomerBody::new).collect(),
+        items: rows.map(|(customer, details)| CustomerBody::new(customer, details)).collect(),
+        next: list.next.and_then(encode_cursor),
+        incomplete: !scan.gaps().is_empty(),
+    }))
+}
+
+/// The end of a marketing consent.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ConsentWithdrawal)]
+struct WithdrawalBody {
+    /// The e-mail address to remove from mailing lists, in lowercase. If it is null, remove the contact whose
+    /// `consent_booking_id` is `booking_id`.
+    email: Option<String>,
+    /// The booking that stored the choice.
+    #[schema(value_type = String)]
+    booking_id: OrderId,
+    /// `withdrawn`; `email_changed` if the customer has a new e-mail address; or `removed` if the buyer was erased or
+    /// replaced, or their import was undone.
+    reason: &'static str,
+    /// Time at which the consent ended.
+    at: String,
+}
+
+impl From<Withdrawal> for WithdrawalBody {
+    fn from(withdrawal: Withdrawal) -> Self {
+        Self {
+            email: Some(withdrawal.email).filter(|email| !email.is_empty()),
+            booking_id: withdrawal.order,
+            reason: withdrawal.reason.name(),
+            at: format_timestamp(withdrawal.at_ms),
+        }
+    }
+}
+
+/// A page of withdrawals.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ConsentWithdrawalList)]
+struct WithdrawalListBody {
+    /// The withdrawals of this page.
+    items: Vec<WithdrawalBody>,
+    /// The `cursor` of the next page; null on the last page. A page may be short or empty although others follow.
+    next: Option<String>,
+    /// Whether withdrawals may be missing, because a venue could not be reached or is still being indexed. Repeat the
+    /// request later with the same `since`.
+    incomplete: bool,
+}
+
+/// List withdrawals of marketing consent
+///
+/// Returns the consents that have ended, oldest first, so that a mailing tool can remove them. An e-mail address that has
+/// consent again is not listed. A member who is limited to venues sees only the withdrawals there.
+#[utoipa::path(
+    get, operation_id = "list_consent_withdrawals", path = routes::CONSENT_WITHDRAWALS.path, tag = "organizing",
+    params(WithdrawalParams, Pagination),
+    responses((status = 200, description = "A page of withdrawals", body = WithdrawalListBody)),
+)]
+async fn list_withdrawals(
+    State(app): State<App>,
+    Access(grant): Access,
+    Query(params): Query<WithdrawalParams>,
+    page: Pagination,
+) -> Result<axum::Json<WithdrawalListBody>, Problem> {
+    let after = page.decode_cursor()?;
+    let list = app.selling.withdrawals(&grant, &params, after, page.limit).await?;
+    Ok(axum::Json(WithdrawalListBody {
+        items: list.withdrawals.into_iter().map(WithdrawalBody::from).collect(),
         next: list.next.and_then(encode_cursor),
         incomplete: !list.gaps.is_empty(),
     }))

@@ -281,6 +281,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_CUSTOMERS, customers::list_customers)
         .route(&routes::ORGANIZER_CUSTOMERS_CSV, customers::export_customers)
         .route(&routes::ORGANIZER_CUSTOMERS_XLSX, customers::export_customers)
+        .route(&routes::ORGANIZER_WITHDRAWALS_CSV, orders::withdrawals::export_withdrawals)
+        .route(&routes::ORGANIZER_WITHDRAWALS_XLSX, orders::withdrawals::export_withdrawals)
         .route(&routes::ORGANIZER_CUSTOMER, customer::show_customer)
         .route(&routes::ORGANIZER_CUSTOMER_POST, customer::submit_contact)
         .route(&routes::ORGANIZER_RENEWAL_CUSTOMER, customer::show_customer)

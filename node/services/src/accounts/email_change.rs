@@ -21,6 +21,7 @@ use crate::accounts::{
 };
 use crate::messaging::email_preferences;
 use crate::messaging::queueing::{queue_messages, submit_message_command};
+use crate::outbox::{apply_email_changes, store_email_change};
 
 /// The window in which repeated requests of one kind produce one e-mail.
 const DEDUP_WINDOW_MS: u64 = 5 * 60_000;
@@ -105,11 +106,15 @@ impl AccountService<'_> {
         let sent_to = [unproved, account.address.next.as_ref()].into_iter().flatten();
         let email = sent_to.into_iter().find(|email| link.was_sent_to(email)).ok_or(Error::LinkOver)?;
         check_email_available(self.replica, email, Some(account.id)).await?;
+        store_email_change(self.replica, &account, email).await?;
         email_preferences::before_email_change(self.replica, account.id, &account.email, email).await;
         let command = Command::ProveAddress { account: account.id, email: email.clone() };
         match self.replica.submit_accounts(None, command).await? {
             Ok(Outcome::Updated { .. }) => {
                 email_preferences::after_email_change(self.replica, account.id, &account.email, email).await;
+                if account.email.folded() != email.folded() {
+                    apply_email_changes(self.replica, account.id).await;
+                }
                 load_account(self.replica, account.id)
             }
             Ok(other) => Err(unexpected_outcome(&other)),
@@ -135,12 +140,14 @@ impl AccountService<'_> {
         password.validate_for_email(&email)?;
         let password = self.passwords.hash(password).await?;
         self.remove_unclaimed_devices(&account).await?;
+        store_email_change(self.replica, &account, &email).await?;
         email_preferences::before_email_change(self.replica, account.id, &account.email, &email).await;
         let command = Command::KeepAddress { account: account.id, email: email.clone(), password };
         match self.replica.submit_accounts(None, command).await? {
             Ok(Outcome::Updated { .. }) => {
                 tracing::info!(account = %account.id, "e-mail address change reverted");
                 email_preferences::after_email_change(self.replica, account.id, &account.email, &email).await;
+                apply_email_changes(self.replica, account.id).await;
                 Ok(email)
             }
             Ok(other) => Err(unexpected_outcome(&other)),

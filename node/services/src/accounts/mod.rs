@@ -483,6 +483,7 @@ impl<'a> AccountService<'a> {
             email_change::send_change_warning(self.replica, id, &account.email, &patch.language).await?;
         }
         if let Some(email) = &email {
+            crate::outbox::store_email_change(self.replica, &account, email).await?;
             email_preferences::before_email_change(self.replica, id, &account.email, email).await;
         }
         let update = UpdateAccount {

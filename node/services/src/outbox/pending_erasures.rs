@@ -1,4 +1,4 @@
-//! Erases a deleted account's renewals, and its guest orders at the venues that were offline during its deletion.
+//! Erases a deleted account's renewals and customer records, and its guest orders at the venues that were offline during its deletion.
 //!
 //! These are not linked to the account, so only its e-mail address finds them. A named record of the directory
 //! stores the e-mail address until every venue has responded, and the directory's leader retries.
@@ -15,12 +15,16 @@ use marquee_ledger::{AccountId, Order};
 use marquee_state::accounts::EmailAddress;
 use marquee_state::directory::{DIRECTORY_GROUP, PENDING_ERASURES_RECORD};
 use marquee_state::messages::has_email;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::Outbox;
 use super::gateway_jobs::{Checkpoint, decode};
+use super::pending_email_changes::retry_email_changes;
 use crate::selling::SalesService;
+use crate::selling::erasure::GuestErasure;
 use crate::selling::packages::SubscriberData;
+use crate::selling::platform_erasure::ErasureRequest;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 /// Every change rewrites the record, so its size is limited. Further deletions fail until a venue returns.
@@ -63,17 +67,21 @@ pub(crate) async fn store_pending_erasure(
         pending.push(erasure.clone());
         Ok(())
     };
-    update_record(replica, add).await
+    update_record(replica, PENDING_ERASURES_RECORD, add).await
 }
 
 impl Outbox {
-    /// Retries the pending erasures. Returns at once unless this is the outbox of the directory's group.
+    /// Retries the pending e-mail changes and erasures. Returns at once unless this is the outbox of the directory's group.
     pub(super) async fn run_pending_erasures(&self) {
         let replica = &self.0.replica;
         let Some(sales) = self.0.sales.get().filter(|_sales| replica.id() == DIRECTORY_GROUP) else { return };
         let mut deleted: BTreeSet<AccountId> = BTreeSet::new();
         loop {
             tokio::time::sleep(ROUND_INTERVAL).await;
+            // An erasure knows only the account's last e-mail address, so the records must get it first.
+            if let Err(failure) = retry_email_changes(replica).await {
+                tracing::warn!(%failure, "failed to update the pending e-mail changes of accounts; will retry");
+            }
             if let Err(failure) = run_round(replica, sales, &mut deleted).await {
                 tracing::warn!(%failure, "failed to update the pending erasures of deleted accounts; will retry");
             }
@@ -113,7 +121,10 @@ impl PendingErasure {
         });
         offline.extend(subscriber.erase(replica).await);
         let (filter, mut cursor) = (OrderFilter::matching(email.as_str()), None);
-        let mut unfinished: BTreeSet<u32> = BTreeSet::new();
+        let online = Selection::new(None, venues.difference(offline).copied());
+        let request = ErasureRequest::Account(self.account, self.requested_ms);
+        let mut unfinished =
+            sales.erase_customers_by_email(&online, &email, request, &mut GuestErasure::default()).await;
         loop {
             let selection = Selection::new(None, venues.difference(offline).copied());
             let page = sales.list_orders(&selection, &filter, cursor, PAGE_SIZE).await;
@@ -191,16 +202,17 @@ async fn run_round(
         pending.retain(|erasure| !erasure.venues.is_empty());
         Ok(())
     };
-    update_record(replica, advance).await
+    update_record(replica, PENDING_ERASURES_RECORD, advance).await
 }
 
-async fn update_record(
+/// Changes a list of jobs in a named record of the directory.
+pub(super) async fn update_record<T: Serialize + DeserializeOwned>(
     replica: &Replica,
-    change: impl Fn(&mut Vec<PendingErasure>) -> Result<(), Failure>,
+    name: &str,
+    change: impl Fn(&mut Vec<T>) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     for _attempt in 0..ATTEMPTS_MAX {
-        let mut record =
-            Checkpoint::<Vec<PendingErasure>>::load(replica, PENDING_ERASURES_RECORD.to_owned()).await?;
+        let mut record = Checkpoint::<Vec<T>>::load(replica, name.to_owned()).await?;
         change(&mut record.value)?;
         if record.save(replica).await? {
             return Ok(());

@@ -20,6 +20,7 @@ use marquee_state::partition::Partition;
 use marquee_state::support;
 
 use super::packages::SubscriberData;
+use super::platform_erasure::ErasureRequest;
 use super::reports::scope::OrganizerScope;
 use super::{SalesError, SalesService};
 
@@ -90,7 +91,7 @@ impl SalesService {
     }
 
     /// Erases a guest from all orders, as buyer, ticket holder or recipient of a transfer, and deletes their support
-    /// conversations and season ticket renewals. Orders are found through the e-mails sent about them.
+    /// conversations, season ticket renewals and customer records. Orders are found through the e-mails sent about them.
     /// All orders are searched as well with `scans_all`, if e-mail is disabled, and from feature level 18 on, because
     /// an import sends no e-mail. A venue that does not respond is skipped, which sets [`GuestErasure::has_more`].
     ///
@@ -142,6 +143,10 @@ impl SalesService {
         let mut subscriber = SubscriberData::find(replica, &selection, email).await;
         subscriber.renewals.retain(|(_package, renewal)| renewal.buyer.account.is_none());
         unavailable.extend(subscriber.erase(replica).await);
+        selection.venues.retain(|venue| !unavailable.contains(venue));
+        unavailable.extend(
+            self.erase_customers_by_email(&selection, email, ErasureRequest::Guest, &mut erasure).await,
+        );
         // Neither command is ever rejected.
         _ = Box::pin(replica.submit_support(None, support::Command::forget_guest(email.clone()))).await?;
         // A repeat finds the waitlist entries through the messages, so those stay until the entries are gone.

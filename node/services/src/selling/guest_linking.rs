@@ -21,6 +21,7 @@ use super::SalesService;
 use super::imported_buyers::find_imported_orders;
 use super::order_lists::GROUP_TIMEOUT;
 use super::packages::SubscriberData;
+use super::platform_erasure::ErasureRequest;
 use crate::outbox::store_pending_erasure;
 
 /// The number of bookings that are read and linked at a time, newest first.
@@ -61,7 +62,7 @@ impl SalesService {
     }
 
     /// Links an account's guest bookings, so that its deletion erases them. Stores a pending erasure for the venues
-    /// that do not respond or have its renewals. After an error, the account must not be deleted, because bookings could
+    /// that do not respond or have its renewals or customers. After an error, the account must not be deleted, because bookings could
     /// be missed.
     #[compile_once]
     pub(crate) async fn link_before_deletion(&self, account: AccountId) -> Result<(), Failure> {
@@ -96,11 +97,16 @@ impl SalesService {
         selection.venues.retain(|venue| !missed_venues.contains(venue));
         let subscriber = SubscriberData::find(&self.0.replica, &selection, &email).await;
         missed_venues.extend(subscriber.unavailable);
+        selection.venues.retain(|venue| !missed_venues.contains(venue));
+        let request = ErasureRequest::Account(id, self.0.replica.now_ms());
+        let (customers, unreachable) = self.customers_to_erase(&selection, &email, request).await;
+        missed_venues.extend(unreachable);
         if !missed_venues.is_empty() {
             tracing::warn!(account = %id, venues = ?missed_venues, "failed to search some venues for an account's guest orders; will erase them when the venues respond");
         }
         // The deletion can still be rejected, which must not cost a subscriber their seats.
         missed_venues.extend(subscriber.renewals.iter().map(|(package, _renewal)| package.id.partition()));
+        missed_venues.extend(customers.iter().map(|found| found.customer.id.partition()));
         if missed_venues.is_empty() {
             return Ok(());
         }

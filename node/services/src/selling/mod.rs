@@ -51,6 +51,7 @@ pub mod orders;
 pub mod packages;
 pub(crate) mod payouts;
 pub mod permissions;
+pub(crate) mod platform_erasure;
 pub mod promo_codes;
 pub mod promo_management;
 pub mod purchases;

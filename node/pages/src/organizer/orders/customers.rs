@@ -1,20 +1,21 @@
 //! `/organizer/customers`: the customer list and its export.
 
 use askama::Template;
-use axum::http::Uri;
+use axum::http::{StatusCode, Uri};
 use axum::response::Response;
 use futures_util::stream::{self, StreamExt};
 use jiff::tz::TimeZone;
 use marquee_cluster::queries::indexed::Gaps;
+use marquee_cluster::queries::listed_details::ListedDetails;
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
-use marquee_http::selling::customers::truncate_search;
 use marquee_http::{Problem, kinds};
-use marquee_ledger::contact::ContactDetails;
+use marquee_services::selling::reports::audiences::AudienceParams;
 use marquee_services::selling::reports::customers::Customer;
 use marquee_texts::FormattedTime;
-use serde::Deserialize;
 
+use super::customer_filters::CustomerQuery;
+use super::order_filters::OrderFilterForm;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
 use crate::organizer::overview::search::SearchHit;
@@ -37,6 +38,7 @@ const COLUMNS: &[&str] = &[
     "phone",
     "address",
     "note",
+    "consent_booking_id",
 ];
 
 #[derive(Template)]
@@ -46,8 +48,10 @@ struct CustomersPage {
     trail: Vec<Breadcrumb>,
     heading: String,
     words: String,
-    consent: Option<bool>,
-    /// The search and the filter as a query string.
+    here: &'static str,
+    form: OrderFilterForm,
+    has_invalid_filter: bool,
+    /// The search and the filters as the start of a query string.
     query: String,
     /// The number of customers if all are on this page, or else a description of the page.
     lead: String,
@@ -68,55 +72,53 @@ pub(in crate::organizer) struct CustomerRow {
     pub(in crate::organizer) consent: Badge,
 }
 
-/// The search and the filter of the list.
-#[derive(Deserialize)]
-pub(in crate::organizer) struct CustomerQuery {
-    #[serde(default)]
-    q: String,
-    /// `yes` or `no`. Any other value lists all customers.
-    #[serde(default)]
-    consent: String,
-}
-
-impl CustomerQuery {
-    fn consent_filter(&self) -> Option<bool> {
-        matches!(self.consent.as_str(), "yes" | "no").then_some(self.consent == "yes")
-    }
-
-    fn scan(&self, organizer: &OrganizerContext) -> CustomerScan {
-        let selling = &organizer.app.selling;
-        selling.scan_customers(&organizer.grant, &truncate_search(&self.q), self.consent_filter())
-    }
-}
-
 /// Lists the organization's customers.
 pub(in crate::organizer) async fn list_customers(
     organizer: OrganizerContext,
     Query(query): Query<CustomerQuery>,
-    page: Pagination,
+    Query(mut params): Query<AudienceParams>,
+    pagination: Pagination,
 ) -> Result<Response, Problem> {
-    let after = page.decode_cursor()?;
-    let list = query.scan(&organizer).page(after, PAGE_SIZE).await;
-    let lead = match (after, list.next) {
-        (None, None) => organizer.localizer.count("customers-count", list.customers.len() as u64),
-        (_, Some(_)) if list.customers.len() < PAGE_SIZE => organizer.localizer.t("customers-unfinished"),
-        (Some(_), None) if list.customers.is_empty() => organizer.localizer.t("customers-no-more"),
-        _ => organizer.localizer.t("customers-sorted"),
-    };
-    let mut encoded = form_urlencoded::Serializer::new(String::new());
-    let page = CustomersPage {
+    let after = pagination.decode_cursor()?;
+    let localizer = &organizer.localizer;
+    let form = query.form(&organizer, &mut params).await;
+    let mut page = CustomersPage {
         frame: organizer.layout(NavItem::Organize),
-        trail: vec![Breadcrumb::dashboard(&organizer.localizer)],
-        heading: organizer.localizer.t("customers-title"),
-        consent: query.consent_filter(),
-        query: encoded.append_pair("q", &query.q).append_pair("consent", &query.consent).finish(),
-        words: query.q,
-        lead,
-        rows: list.customers.iter().map(|customer| CustomerRow::new(&organizer, customer)).collect(),
-        next: list.next.and_then(encode_cursor),
-        gaps: list.gaps,
+        trail: vec![Breadcrumb::dashboard(localizer)],
+        heading: localizer.t("customers-title"),
+        words: query.q.clone().unwrap_or_default(),
+        here: "/organizer/customers",
+        form,
+        has_invalid_filter: false,
+        query: query.encode(&params),
+        lead: String::new(),
+        rows: Vec::new(),
+        next: None,
+        gaps: Gaps::default(),
     };
-    organizer.render(&page)
+    match query.scan(&organizer, &params) {
+        Ok(_) if page.form.event_choices.is_some() => {}
+        Ok(mut scan) => {
+            let list = scan.page(after, PAGE_SIZE).await;
+            page.lead = match (after, list.next) {
+                (None, None) => localizer.count("customers-count", list.customers.len() as u64),
+                (_, Some(_)) if list.customers.len() < PAGE_SIZE => localizer.t("customers-unfinished"),
+                (Some(_), None) if list.customers.is_empty() => localizer.t("customers-no-more"),
+                _ => localizer.t("customers-sorted"),
+            };
+            page.rows =
+                list.customers.iter().map(|customer| CustomerRow::new(&organizer, customer)).collect();
+            page.next = list.next.and_then(encode_cursor);
+            page.gaps = list.gaps;
+        }
+        Err(problem) if problem.code() == kinds::INVALID_QUERY.code => page.has_invalid_filter = true,
+        Err(problem) => return Err(problem),
+    }
+    let mut response = organizer.render(&page)?;
+    if page.has_invalid_filter {
+        *response.status_mut() = StatusCode::BAD_REQUEST;
+    }
+    Ok(response)
 }
 
 /// Exports the list. It fails if sales are missing, because they may include a withdrawal of consent.
@@ -124,10 +126,12 @@ pub(in crate::organizer) async fn export_customers(
     organizer: OrganizerContext,
     uri: Uri,
     Query(query): Query<CustomerQuery>,
+    Query(params): Query<AudienceParams>,
 ) -> Result<Response, Problem> {
     let localizer = organizer.localizer;
     let batches =
-        stream::try_unfold(query.scan(&organizer), move |scan| export_batch(localizer, scan)).boxed();
+        stream::try_unfold(query.scan(&organizer, &params)?, move |scan| export_batch(localizer, scan))
+            .boxed();
     Spreadsheet { name: "customers", columns: COLUMNS }.start(Format::from_uri(&uri), batches).await
 }
 
@@ -136,23 +140,25 @@ async fn export_batch(
     mut scan: CustomerScan,
 ) -> Result<Option<(Vec<Row>, CustomerScan)>, Problem> {
     let Some(customers) = scan.next_batch().await else { return Ok(None) };
-    let contacts = scan.contacts(&customers).await;
+    let details = scan.details(&customers).await;
     if !scan.gaps().is_empty() {
         return Err(Problem::new(kinds::RESULT_INCOMPLETE));
     }
     let rows = customers
         .into_iter()
-        .zip(contacts)
-        .map(|(customer, contact)| export_row(&localizer, customer, contact));
+        .zip(details)
+        .map(|(customer, details)| export_row(&localizer, customer, details));
     Ok(Some((rows.collect(), scan)))
 }
 
 /// Returns a customer's single row, so that a mailing list has no duplicates. Currencies after the first are text.
-fn export_row(localizer: &Localizer, customer: Customer, contact: ContactDetails) -> Row {
+fn export_row(localizer: &Localizer, customer: Customer, details: ListedDetails) -> Row {
     let time = |at_ms: Option<u64>| at_ms.map_or(Cell::Empty, |at_ms| Cell::Timestamp(at_ms, TimeZone::UTC));
     let first = customer.net_spend.first().copied();
     let others = format_spend(localizer, &customer, 1);
     let consent = if customer.has_consent() { "yes" } else { "no" };
+    let consent_order = details.consent_order(&customer);
+    let contact = details.contact;
     vec![
         Cell::Text(customer.email),
         Cell::Text(customer.name),
@@ -167,6 +173,7 @@ fn export_row(localizer: &Localizer, customer: Customer, contact: ContactDetails
         Cell::Text(contact.phone.text),
         Cell::Text(contact.address.text),
         Cell::Text(contact.note.text),
+        consent_order.map_or(Cell::Empty, |order| Cell::Text(order.to_string())),
     ]
 }
 

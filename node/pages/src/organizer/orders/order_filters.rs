@@ -1,4 +1,4 @@
-//! The filter form of the Orders tab.
+//! The filter form of the Orders tab, whose event filter the customer list shares.
 //!
 //! An organization can have thousands of events, so the form takes a part of a title instead of listing them all. Links
 //! carry the event's id.
@@ -42,44 +42,64 @@ impl OrderFilterForm {
         params: &mut OrderListParams,
         title: Option<&str>,
     ) -> Self {
+        let mut event_id = params.event_id.take();
+        let mut form = Self::for_event(organizer, &mut event_id, title, &encode_params(params));
+        params.event_id = event_id;
+        let fields = filter_fields(organizer, &organizer.app.replica.catalog_cache().read());
+        let values: Vec<(&str, &str)> = named_values(params).collect();
+        form.add_fields(fields, &values);
+        form
+    }
+
+    /// Builds a form with only the event's field. If a `title` was submitted, it decides `event_id`. `query` has the
+    /// other filters, with `&` after each.
+    pub(super) fn for_event(
+        organizer: &OrganizerContext,
+        event_id: &mut Option<String>,
+        title: Option<&str>,
+        query: &str,
+    ) -> Self {
         let (catalog, mut form) = (organizer.app.replica.catalog_cache().read(), Self::default());
-        let selected = non_empty_param(&params.event_id)
+        let selected = non_empty_param(event_id)
             .and_then(|id| catalog.event_or_draft(id.parse::<EventId>().ok()?))
             .filter(|event| organizer.can_access(event.stamp.owner));
         let selected_title = selected.map_or("", |event| event.facts.title.as_str());
         let title = match title.map(str::trim) {
             Some("") => {
-                params.event_id = None;
+                *event_id = None;
                 ""
             }
             Some(typed) if typed != selected_title => {
                 let events = matching_events(&catalog, &organizer.grant, typed);
                 if let [event] = events[..] {
-                    params.event_id = Some(event.id.to_string());
+                    *event_id = Some(event.id.to_string());
                     event.facts.title.as_str()
                 } else {
-                    params.event_id = None;
-                    let query = encode_params(params);
+                    *event_id = None;
                     let newest = events.iter().take(EVENT_CHOICES_MAX);
                     form.event_choices =
-                        Some(newest.map(|event| event_choice(organizer, &catalog, event, &query)).collect());
+                        Some(newest.map(|event| event_choice(organizer, &catalog, event, query)).collect());
                     form.has_more_events = events.len() > EVENT_CHOICES_MAX;
                     typed
                 }
             }
             Some(_) | None => selected_title,
         };
-        form.event_id = params.event_id.clone().unwrap_or_default();
-        form.fields = filter_fields(organizer, &catalog);
-        for field in &mut form.fields {
-            let value =
-                named_values(params).chain([("title", title)]).find(|(name, _value)| *name == field.name);
-            field.value = value.map_or_else(String::new, |(_name, value)| value.to_owned());
+        form.event_id = event_id.clone().unwrap_or_default();
+        form.add_fields(vec![title_field(organizer, &catalog)], &[("title", title)]);
+        form
+    }
+
+    /// Appends fields, and fills them in from pairs of name and value.
+    pub(super) fn add_fields(&mut self, fields: Vec<Field>, values: &[(&str, &str)]) {
+        for mut field in fields {
+            let value = values.iter().find(|(name, _value)| *name == field.name);
+            field.value = value.map_or_else(String::new, |(_name, value)| (*value).to_owned());
             for option in &mut field.options {
                 option.is_chosen = option.value == field.value;
             }
+            self.fields.push(field);
         }
-        form
     }
 }
 
@@ -149,18 +169,25 @@ fn event_choice(
     FieldOption::new(format!("{query}event_id={}", event.id), label)
 }
 
-fn filter_fields(organizer: &OrganizerContext, catalog: &CatalogIndex) -> Vec<Field> {
+fn title_field(organizer: &OrganizerContext, catalog: &CatalogIndex) -> Field {
     let localizer = &organizer.localizer;
-    let select = |name: &str, label: &str, mut options: Vec<FieldOption>| {
-        options.insert(0, FieldOption::new("", localizer.t("orders-filter-all")));
-        Field::select(name, localizer.t(label), options)
-    };
     let recent =
         catalog.current_events(organizer.grant.event_scope(), localizer.now_ms().saturating_sub(RECENT_MS));
     let mut titles: Vec<&str> =
         recent.take(SUGGESTIONS_MAX).map(|event| event.facts.title.as_str()).collect();
     titles.sort_unstable();
     titles.dedup();
+    Field::text("title", localizer.t("orders-filter-event"))
+        .with_hint(localizer.t("orders-filter-event-hint"))
+        .with_suggestions(titles.into_iter().map(|title| FieldOption::new(title, "")).collect())
+}
+
+fn filter_fields(organizer: &OrganizerContext, catalog: &CatalogIndex) -> Vec<Field> {
+    let localizer = &organizer.localizer;
+    let select = |name: &str, label: &str, mut options: Vec<FieldOption>| {
+        options.insert(0, FieldOption::new("", localizer.t("orders-filter-all")));
+        Field::select(name, localizer.t(label), options)
+    };
     let venues =
         visible_venues(catalog, seller_grant(organizer)).into_iter().filter_map(|id| catalog.venue(id));
     let mut venues: Vec<FieldOption> =
@@ -172,9 +199,6 @@ fn filter_fields(organizer: &OrganizerContext, catalog: &CatalogIndex) -> Vec<Fi
         .into_iter()
         .map(|name| FieldOption::new(name, localizer.texts().word("accounting-channel", name)));
     vec![
-        Field::text("title", localizer.t("orders-filter-event"))
-            .with_hint(localizer.t("orders-filter-event-hint"))
-            .with_suggestions(titles.into_iter().map(|title| FieldOption::new(title, "")).collect()),
         select("venue_id", "orders-filter-venue", venues),
         select("status", "org-status", statuses.into()),
         select("channel", "report-column-channel", channels.collect()),

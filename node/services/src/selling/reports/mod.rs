@@ -8,6 +8,7 @@
 
 pub mod analysis;
 pub mod attendance;
+pub mod audiences;
 pub mod customers;
 pub mod extras;
 pub mod order_list;

@@ -212,7 +212,7 @@ impl OrderListParams {
     }
 }
 
-fn parse_id<T: FromStr>(parameter: &str, text: &Option<String>) -> Result<Option<T>, Problem> {
+pub(super) fn parse_id<T: FromStr>(parameter: &str, text: &Option<String>) -> Result<Option<T>, Problem> {
     let id = non_empty_param(text).map(str::parse::<T>).transpose();
     id.map_err(|_malformed| invalid_param(parameter, "enter a valid id"))
 }

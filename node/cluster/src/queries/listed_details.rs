@@ -1,0 +1,150 @@
+//! The contact details for the rows of the customer list.
+//!
+//! A row is an e-mail address, which several people can share. It has the name of the last purchase, so it gets that
+//! buyer's details: the purchase's venue identifies the person, and then all venues return their details.
+
+use marquee_compile_once::compile_once;
+use marquee_ledger::contact::ContactDetails;
+use marquee_ledger::contact_records::CustomerRecord;
+use marquee_ledger::customers::CustomerRef;
+use marquee_ledger::read::Reader;
+use marquee_ledger::{FatalError, OrderId, levels};
+use marquee_state::sales_index::SalesIndex;
+use serde::{Deserialize, Serialize};
+
+use super::contacts::ContactsQuery;
+use super::customers::{Customer, CustomerReader};
+use super::indexed::{Gaps, IndexQuery, Indexed, Selection};
+use super::people::PersonQuery;
+use crate::replica::{Failure, Replica, Snapshot};
+
+/// The data of a listed customer beside their totals.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ListedDetails {
+    /// The newest details of the last purchase's buyer.
+    pub contact: ContactDetails,
+    /// The time and order of the latest grant of consent that is still stored. `None` below feature level 22.
+    grant: Option<(u64, OrderId)>,
+}
+
+/// Identifies the buyers of those orders that a group has, in the same sequence.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct BuyersQuery(Vec<Option<OrderId>>);
+
+/// A [`BuyersQuery`] for one group.
+pub type IndexedBuyers = Indexed<BuyersQuery>;
+
+/// Fetches the details of lowercase e-mail addresses, each with the person to select, in the same sequence.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ListedDetailsQuery(Vec<(String, Option<PersonQuery>)>);
+
+/// A [`ListedDetailsQuery`] for one group.
+pub type IndexedListedDetails = Indexed<ListedDetailsQuery>;
+
+impl ListedDetails {
+    /// Returns the order with which a customer who has consent last gave it. A withdrawal names it after an erasure.
+    #[must_use]
+    pub fn consent_order(&self, customer: &Customer) -> Option<OrderId> {
+        self.grant.filter(|_grant| customer.has_consent()).map(|(_at_ms, order)| order)
+    }
+}
+
+impl IndexQuery for BuyersQuery {
+    type Answer = Vec<Option<PersonQuery>>;
+
+    fn read(
+        self,
+        selection: &Selection,
+        _index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
+        let ledger = state.ledger()?;
+        let mut buyers = Vec::new();
+        for order in self.0 {
+            let own = order.filter(|id| selection.venues.contains(&id.partition()));
+            buyers.push(own.map(|id| identify_buyer(&ledger, id)).transpose()?.flatten());
+        }
+        Ok(buyers)
+    }
+}
+
+impl IndexQuery for ListedDetailsQuery {
+    type Answer = Vec<ListedDetails>;
+
+    fn read(
+        self,
+        selection: &Selection,
+        index: &SalesIndex,
+        state: &Snapshot,
+    ) -> Result<Self::Answer, Failure> {
+        let reader = CustomerReader::new(selection, index, state)?;
+        let mut all = Vec::new();
+        for (email, person) in self.0 {
+            let records = person.map(|person| person.read_details(selection, index, state)).transpose()?;
+            let grant = index.latest_choice(&reader.scopes, &email, true)?;
+            all.push(ListedDetails {
+                contact: records.unwrap_or_default().contact(),
+                grant: grant.map(|(choice, order)| (choice.at_ms, order)),
+            });
+        }
+        Ok(all)
+    }
+
+    fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
+        let mut grants = answer.iter().filter_map(|details| details.grant);
+        grants.all(|(_at_ms, order)| venues.contains(&order.partition()))
+    }
+}
+
+impl Replica {
+    /// Returns the details of each customer, in the same sequence.
+    #[compile_once]
+    pub(crate) async fn listed_details(
+        &self,
+        selection: &Selection,
+        customers: &[Customer],
+    ) -> (Vec<ListedDetails>, Gaps) {
+        let emails: Vec<String> = customers.iter().map(|customer| customer.email.clone()).collect();
+        if self.feature_level() < levels::CUSTOMERS || emails.is_empty() {
+            let (found, gaps) = self.customer_records(selection, ContactsQuery::new(emails)).await;
+            let details =
+                found.iter().map(|records| ListedDetails { contact: records.contact(), grant: None });
+            return (details.collect(), gaps);
+        }
+        let orders: Vec<Option<OrderId>> =
+            customers.iter().map(|customer| Some(customer.last_purchase?.1)).collect();
+        let (groups, mut gaps) = self.query_index(selection, BuyersQuery(orders)).await;
+        let mut rows: Vec<(String, Option<PersonQuery>)> =
+            emails.into_iter().map(|email| (email, None)).collect();
+        for group in groups {
+            for ((_email, person), found) in rows.iter_mut().zip(group) {
+                *person = person.take().or(found);
+            }
+        }
+        let mut reachable = selection.clone();
+        reachable.venues.retain(|venue| !gaps.unreachable.contains(venue));
+        let (groups, more_gaps) = self.query_index(&reachable, ListedDetailsQuery(rows)).await;
+        gaps.merge(more_gaps);
+        let mut all = vec![ListedDetails::default(); customers.len()];
+        for group in groups {
+            for (details, part) in all.iter_mut().zip(group) {
+                details.contact.merge(&part.contact);
+                details.grant = details.grant.max(part.grant);
+            }
+        }
+        (all, gaps)
+    }
+}
+
+/// If several customers share the e-mail address, a buyer with another name is none of them.
+fn identify_buyer(ledger: &Reader<'_>, order: OrderId) -> Result<Option<PersonQuery>, FatalError> {
+    let record = CustomerRecord::Order(order);
+    let Some(person) = ledger.record_person(record)? else { return Ok(None) };
+    let buyer = PersonQuery::of_buyer(ledger, &person)?;
+    if buyer.is_shared() {
+        PersonQuery::of_pick(ledger, CustomerRef::Record(record))
+    } else {
+        Ok(Some(buyer))
+    }
+}
