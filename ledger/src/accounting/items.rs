@@ -3,7 +3,8 @@
 
 use std::ops::AddAssign;
 
-use serde::{Deserialize, Serialize};
+use marquee_schema::Stored;
+use serde::Deserialize;
 
 use super::{Account, JournalRow, Method, TaxClass};
 use crate::commerce::{Charge, ChargeKind, Item};
@@ -11,7 +12,8 @@ use crate::error::FatalError;
 use crate::read::Reader;
 
 /// A change to an order's donation, in minor units. Refunds are negative.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 22, fields = 2)]
 #[non_exhaustive]
 pub struct DonationChange {
     /// The change in the amount that the donor has given.
@@ -21,7 +23,8 @@ pub struct DonationChange {
 }
 
 /// Revenue from tickets alone, in minor units.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
+#[stored(since = 22, fields = 3)]
 #[non_exhaustive]
 pub struct TicketRevenue {
     /// The credit to [`Account::Tickets`]: sales minus cancellations, without tax.

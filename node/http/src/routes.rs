@@ -425,6 +425,8 @@ routes! {
     GET    "/v1/accounting/periods"                               Anywhere Organizer(ViewSales)        Usual Small Api  1 Report NoStore Off    => ACCOUNTING_PERIODS;
     POST   "/v1/venues/{id}/accounting-periods"                   Id       Organizer(SettleBalances)   Usual Small Api  1 Never  NoStore Change("venues.accounting-periods.create") +OwnData needs ServeBuyers => VENUE_PERIODS_POST;
     GET    "/v1/accounting/balances"                              Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ACCOUNTING_BALANCES;
+    GET    "/v1/accounting/donations"                             Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Export("accounting.donations.view") => ACCOUNTING_DONATIONS;
+    GET    "/v1/accounting/ticket-revenue"                        Anywhere Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => ACCOUNTING_TICKET_REVENUE;
     GET    "/v1/accounting/summary"                               FullNode Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => DAILY_SUMMARY;
     GET    "/v1/accounting/summary.csv"                           FullNode Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => DAILY_SUMMARY_CSV;
     GET    "/v1/accounting/statement-entries"                     FullNode Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => STATEMENT_ENTRIES;
@@ -662,6 +664,8 @@ routes! {
     GET    "/organizer/venues/{id}/documents.csv"                 Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("venues.documents.export") +OwnData => ORGANIZER_DOCUMENTS_CSV;
     GET    "/organizer/venues/{id}/documents.xlsx"                Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("venues.documents.export") +OwnData +Xlsx => ORGANIZER_DOCUMENTS_XLSX;
     GET    "/organizer/venues/{id}/balances"                      Id       Organizer(ViewOrders)       Usual Small Page 1 Report NoStore Read("venues.balances.view") +OwnData => ORGANIZER_BALANCES;
+    GET    "/organizer/venues/{id}/balances.csv"                  Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("venues.balances.export") +OwnData => ORGANIZER_BALANCES_CSV;
+    GET    "/organizer/venues/{id}/balances.xlsx"                 Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("venues.balances.export") +OwnData +Xlsx => ORGANIZER_BALANCES_XLSX;
     GET    "/organizer/venues/{id}/pictures"                      Id       Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_VENUE_PICTURES;
     GET    "/organizer/events/{id}/pictures"                      Events   Organizer(EditCatalog)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_EVENT_PICTURES;
     GET    "/organizer/logo"                                      FullNode Organizer(EditProfile)      Usual Small Page 1 Never  NoStore Off    => ORGANIZER_LOGO;
@@ -816,6 +820,11 @@ routes! {
     GET    "/organizer/accounting/balances"                       Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_ACCOUNTING_BALANCES;
     GET    "/organizer/accounting/deferred-revenue.csv"           Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_DEFERRED_CSV;
     GET    "/organizer/accounting/deferred-revenue.xlsx"          Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_DEFERRED_XLSX;
+    GET    "/organizer/accounting/donations.csv"                  Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Export("accounting.donations.export") => ORGANIZER_DONATIONS_CSV;
+    GET    "/organizer/accounting/donations.xlsx"                 Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Export("accounting.donations.export") +Xlsx => ORGANIZER_DONATIONS_XLSX;
+    GET    "/organizer/accounting/ticket-revenue"                 Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_TICKET_REVENUE;
+    GET    "/organizer/accounting/ticket-revenue.csv"             Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    => ORGANIZER_TICKET_REVENUE_CSV;
+    GET    "/organizer/accounting/ticket-revenue.xlsx"            Anywhere Organizer(ViewSales)        Usual Small Page 4 Report NoStore Off    +Xlsx => ORGANIZER_TICKET_REVENUE_XLSX;
     GET    "/operator/seller-balances"                            FullNode Operator                    Usual Small Page 4 Report NoStore Off    => OPERATOR_SELLER_BALANCES;
     GET    "/operator/seller-payments"                            FullNode Operator                    Usual Small Page 4 Report NoStore Off    => OPERATOR_SELLER_PAYMENTS;
     POST   "/operator/seller-payments"                            FullNode Operator                    Usual Small Page 1 Never  NoStore Change("seller-payments.submit") => OPERATOR_SELLER_PAYMENTS_POST;

@@ -23,7 +23,7 @@ use crate::selling::{SalesError, unexpected_outcome};
 
 /// The time that a venue's home node has to answer one query.
 pub(crate) const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
-const MAX_CONCURRENT_VENUES: usize = 16;
+pub(crate) const MAX_CONCURRENT_VENUES: usize = 16;
 /// The limits of one search for [late entries](Books::late_entries): the journal pages read, and the entries found.
 const LATE_PAGES_MAX: usize = 100;
 const LATE_ENTRIES_MAX: usize = 500;
@@ -291,12 +291,12 @@ impl Books {
     }
 
     /// Returns the venue at which reading continues, and the last entry that was read there.
-    fn venue_at(&self, cursor: Option<JournalCursor>) -> Option<(&VenueBooks, u64)> {
+    pub(crate) fn venue_at(&self, cursor: Option<JournalCursor>) -> Option<(&VenueBooks, u64)> {
         let venue = self.venues.iter().find(|venue| cursor.is_none_or(|(id, _after)| venue.id >= id))?;
         Some((venue, cursor.filter(|(id, _after)| *id == venue.id).map_or(0, |(_id, after)| after)))
     }
 
-    fn next_cursor(&self, venue: &VenueBooks, next: Option<u64>) -> Option<JournalCursor> {
+    pub(crate) fn next_cursor(&self, venue: &VenueBooks, next: Option<u64>) -> Option<JournalCursor> {
         match next {
             Some(after) => Some((venue.id, after)),
             None => self

@@ -137,8 +137,11 @@ impl BalanceReport {
                 }
             };
             for (&(performance, currency), &net) in &page.balances.performances {
+                let from_ms = deferred_from_ms[&venue.id];
+                // A canceled performance has nothing left to earn.
                 if let Some(&start_ms) = page.starts.get(&performance)
-                    && start_ms >= deferred_from_ms[&venue.id]
+                    && start_ms >= from_ms
+                    && page.cancellations.get(&performance).is_none_or(|at_ms| *at_ms >= from_ms)
                     && net != 0
                 {
                     deferred.push(DeferredRevenue {

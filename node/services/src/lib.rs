@@ -16,6 +16,7 @@
 pub mod access;
 pub mod accounting;
 pub mod accounting_balances;
+pub mod accounting_items;
 pub mod accounts;
 pub mod audit_log;
 pub mod branding;

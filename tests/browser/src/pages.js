@@ -92,6 +92,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-distributor-report", path: ({ venue }) => `/organizer/venues/${venue}/reports/distributor?from=${new Date().toISOString().slice(0, 10)}` },
   { name: "organizer-accounting", path: () => "/organizer/accounting" },
   { name: "organizer-accounting-balances", path: () => "/organizer/accounting/balances" },
+  { name: "organizer-ticket-revenue", path: () => "/organizer/accounting/ticket-revenue" },
   { name: "organizer-account-mapping", path: () => "/organizer/account-mapping" },
   { name: "organizer-daily-summary", path: () => "/organizer/accounting/summary" },
   { name: "organizer-statement-entries", path: () => "/organizer/accounting/statement-entries" },

@@ -53,6 +53,9 @@ pub struct BooksPage {
     pub starts: BTreeMap<PerformanceId, u64>,
     /// The cursor of the next page, if there is one.
     pub next: Option<u64>,
+    /// For the balances, the times at which performances were canceled, in Unix milliseconds.
+    #[serde(default)]
+    pub cancellations: BTreeMap<PerformanceId, u64>,
 }
 
 /// A journal row in one organization's books.
@@ -100,6 +103,7 @@ impl BooksPage {
         self.sums.merge(following.sums);
         self.balances.merge(following.balances);
         self.starts.extend(following.starts);
+        self.cancellations.extend(following.cancellations);
         self.next = following.next;
     }
 }
@@ -203,6 +207,9 @@ impl ReadQuery for BooksQuery {
                 filter.scan_rows(replica, state, after, visit)?
             };
             page.next = next;
+        }
+        for &(id, _currency) in page.balances.performances.keys() {
+            page.cancellations.extend(ledger.performance_canceled_at_ms(id)?.map(|at_ms| (id, at_ms)));
         }
         if let Some(last_entry) = self.period()
             && let Some(starts) = ledger.period_starts(venue, self.guest(), last_entry)?

@@ -31,6 +31,7 @@ pub mod extended;
 pub mod extras;
 pub mod indexed;
 pub mod invoices;
+pub mod journal_items;
 pub mod kills;
 pub mod listed_details;
 pub mod lookup;

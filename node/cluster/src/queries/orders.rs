@@ -1,8 +1,10 @@
 //! Order queries, answered by the venue's home node.
 
+use std::collections::BTreeMap;
+
 use marquee_ledger::commerce::Payment;
 use marquee_ledger::journal::ChainLink;
-use marquee_ledger::{EventId, Order, OrderId, PerformanceId, TicketId};
+use marquee_ledger::{Currency, EventId, Order, OrderId, PerformanceId, TicketId};
 use serde::{Deserialize, Serialize};
 
 use super::{ReadQuery, distinct_venues};
@@ -70,6 +72,33 @@ impl ReadQuery for UsedTicketsQuery {
             used.extend(ledger.used_tickets(&order)?.into_iter().map(|index| order.id.ticket(index as u8)));
         }
         Ok(used)
+    }
+}
+
+/// Previews the refunds of canceling some performances of one venue, in their sequence.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct PerformanceRefundsQuery(Vec<PerformanceId>);
+
+impl PerformanceRefundsQuery {
+    /// Creates the query.
+    #[must_use]
+    pub const fn new(performances: Vec<PerformanceId>) -> Self {
+        Self(performances)
+    }
+}
+
+impl ReadQuery for PerformanceRefundsQuery {
+    /// The amounts of each performance, in minor units.
+    type Answer = Vec<BTreeMap<Currency, i64>>;
+
+    const READS_MANY: bool = true;
+
+    fn sold(&self) -> Vec<u32> {
+        distinct_venues(self.0.iter().map(|performance| performance.partition()))
+    }
+
+    fn read(self, replica: &Replica, state: &Snapshot) -> Result<Self::Answer, Failure> {
+        Ok(state.ledger()?.preview_performance_refunds(&self.0, replica.feature_level(), replica.now_ms())?)
     }
 }
 

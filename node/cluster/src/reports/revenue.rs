@@ -92,6 +92,14 @@ impl RevenueTotals {
         }
     }
 
+    /// Replaces the amounts at stake, which assume that whole purchases are canceled, by a cancellation's `refunds`.
+    pub fn set_refunds(&mut self, refunds: &BTreeMap<Currency, i64>) {
+        self.money.values_mut().for_each(|sums| sums.at_stake = 0);
+        for (currency, amount) in refunds {
+            self.money.entry(*currency).or_default().at_stake = *amount;
+        }
+    }
+
     /// Adds the totals of `other`.
     pub fn merge(&mut self, other: &Self) {
         self.booked += other.booked;

@@ -7,9 +7,10 @@ use jiff::tz::TimeZone;
 use marquee_ledger::Currency;
 use marquee_ledger::pricing::{QuantityLimits, TierEnd};
 use marquee_state::catalog::entity::Performance;
-use marquee_state::catalog::rules::RuleChange;
+use marquee_state::catalog::rules::{INSTRUCTIONS_CHARS_MAX, RuleChange};
 use marquee_state::catalog::terms::{PartialTerms, TermsField, TermsPrice};
 use marquee_state::catalog::validation::{CONCESSIONS_MAX, FieldFaults, PRICES_MAX, REFUND_PERCENT_MAX};
+use marquee_state::sanitize::normalize_text;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -80,6 +81,10 @@ pub struct PartialTermsForm {
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<DonationRuleForm>)]
     pub donation: Option<Option<DonationRuleForm>>,
+    /// The text beside a donation on documents and confirmations, such as a statement for tax purposes. It requires
+    /// `donation`, and is inherited with it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub donation_note: Option<String>,
     /// Questions at checkout.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub questions: Option<Vec<QuestionRuleForm>>,
@@ -146,6 +151,7 @@ impl PartialTermsForm {
             group_discounts: all.group_discounts.filter(|_rule| has(TermsField::GroupDiscounts)),
             add_ons: all.add_ons.filter(|_rule| has(TermsField::AddOns)),
             donation: all.donation.filter(|_rule| has(TermsField::Donation)),
+            donation_note: (!terms.donation_note.is_empty()).then(|| terms.donation_note.clone()),
             questions: all.questions.filter(|_rule| has(TermsField::Questions)),
             allows_exchange: all.allows_exchange.filter(|_rule| has(TermsField::AllowsExchange)),
             pay_later: all.pay_later.filter(|_rule| has(TermsField::PayLater)),
@@ -261,6 +267,11 @@ impl PartialTermsForm {
         };
         let mut terms = PartialTerms::default();
         terms.rules = form.to_changes(currency, zone, faults);
+        terms.donation_note = normalize_text(self.donation_note.as_deref().unwrap_or_default());
+        faults.check_text("/donation_note", &terms.donation_note, INSTRUCTIONS_CHARS_MAX);
+        if !terms.donation_note.is_empty() && !matches!(self.donation, Some(Some(_))) {
+            faults.add("/donation_note", "must be sent together with `donation`");
+        }
         for rule in &mut terms.rules {
             if let RuleChange::Tiers(tiers) = rule {
                 let mut quantities = BTreeMap::new();

@@ -98,6 +98,7 @@ fn api_routes(app: &App) -> Routes {
         .merge(analytics::router(app))
         .merge(crate::selling::accounting::router(app))
         .merge(crate::selling::accounting_balances::router(app))
+        .merge(crate::selling::accounting_items::router(app))
         .merge(crate::selling::statements::router(app))
         .merge(kills::router(app))
         .merge(crate::selling::capacity::router(app))

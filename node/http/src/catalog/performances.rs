@@ -13,10 +13,12 @@ use marquee_formats::forms::rules::{
 };
 use marquee_formats::forms::terms::{PriceForm, RefundPolicyForm};
 use marquee_formats::forms::{PartialTermsForm, RulesForm, TermsForm, TimesForm};
-use marquee_ledger::pricing::{QuantityLimits, SaleKind};
+use marquee_ledger::pricing::SaleKind;
 use marquee_ledger::terms::{PerformanceStatus, Price};
 use marquee_ledger::{EventId, HallId, PerformanceId, RequestKey};
-use marquee_services::catalog::terms::{ListChoice, RecordExtension, Resolver, TermsPrice, TermsRequest};
+use marquee_services::catalog::terms::{
+    ListChoice, PartialTerms, RecordExtension, Resolver, TermsPrice, TermsRequest,
+};
 use marquee_services::catalog::{CatalogWriter, strict_times};
 use marquee_services::organizations::payment_blocks::is_payment_blocked;
 use marquee_state::catalog::cache::CatalogIndex;
@@ -110,6 +112,9 @@ pub(crate) struct PerformanceBody {
     #[serde(flatten)]
     #[schema(value_type = RulesForm)]
     rules: PartialTermsForm,
+    /// The text beside a donation on documents and confirmations. Omitted if there is none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    donation_note: String,
     /// The cancellation deadline and refund share for buyers.
     refund_policy: RefundPolicyForm,
     /// Maximum number of tickets per customer; 0 for no limit.
@@ -219,6 +224,10 @@ pub(crate) struct PerformanceForm {
     #[serde(default, deserialize_with = "nullable")]
     #[schema(value_type = Option<DonationRuleForm>)]
     donation: Option<Option<DonationRuleForm>>,
+    /// The text beside a donation on documents and confirmations, such as a statement for tax purposes. It requires
+    /// `donation`. Unchanged if omitted, and removed if empty.
+    #[serde(default)]
+    donation_note: Option<String>,
     /// Questions at checkout. Unchanged if omitted.
     #[serde(default)]
     questions: Option<Vec<QuestionRuleForm>>,
@@ -364,6 +373,7 @@ impl PerformanceBody {
             }),
             effective_tax: sale.rules().tax.map(TaxForm::from),
             rules: PartialTermsForm::rules_of(performance, index.quantity_limits(performance.id)),
+            donation_note: index.performance_extension(performance.id).donation_note.clone(),
             price_categories: categories
                 .iter()
                 .map(|category| CategoryForm {
@@ -440,6 +450,7 @@ impl PerformanceForm {
         form.group_discounts.clone_from(&self.group_discounts);
         form.add_ons.clone_from(&self.add_ons);
         form.donation.clone_from(&self.donation);
+        form.donation_note.clone_from(&self.donation_note);
         form.questions.clone_from(&self.questions);
         form.pay_later.clone_from(&self.pay_later);
         form
@@ -479,17 +490,21 @@ impl PerformanceForm {
         // Validate the terms even if the times are invalid, so that all errors are reported at once.
         let schedule = times.unwrap_or(Schedule::PLACEHOLDER);
         let visibilities = self.concessions.iter().filter_map(ConcessionForm::to_change);
+        let mut form = self.to_partial_form();
+        if form.donation_note.is_none() && matches!(form.donation, Some(Some(_))) {
+            form.donation_note =
+                known.map(|known| catalog.performance_extension(known.id).donation_note.clone());
+        }
         if !self.inherits() {
-            let mut stated =
-                self.to_partial_form().to_rules(self.currency.as_deref().unwrap_or_default(), &zone, faults);
+            let mut stated = form.to_rules(self.currency.as_deref().unwrap_or_default(), &zone, faults);
             stated.rules.extend(visibilities);
-            let offer = self.to_terms_form(stated.rules).to_offer(
+            let offer = self.to_terms_form(stated.rules.clone()).to_offer(
                 schedule,
                 self.seat_map_version,
                 selling,
                 faults,
             )?;
-            return times.and(Some((offer, OfferTerms::Stated(stated.limits))));
+            return times.and(Some((offer, OfferTerms::Stated(Box::new(stated)))));
         }
         let mut request = match known {
             Some(known) => TermsRequest::for_performance(&catalog, known)?,
@@ -507,8 +522,7 @@ impl PerformanceForm {
         }
         let schedule = self.to_terms_form(Vec::new()).describe_performance(&mut request, schedule, faults);
         let resolver = Resolver::new(&catalog, selling);
-        let mut stated =
-            self.to_partial_form().to_terms(resolver.resolve(&request).terms.currency, &zone, faults);
+        let mut stated = form.to_terms(resolver.resolve(&request).terms.currency, &zone, faults);
         stated.rules.extend(visibilities.take(CONCESSIONS_MAX));
         let resolved = resolver.resolve(&request.with_overrides(stated));
         times.and(Some((
@@ -524,8 +538,8 @@ impl PerformanceForm {
 
 /// The data that accompanies a validated offer.
 enum OfferTerms {
-    /// The request states all terms, with these quantities.
-    Stated(QuantityLimits),
+    /// The request states all terms, with these quantities and this note.
+    Stated(Box<PartialTerms>),
     /// The terms are inherited.
     Resolved(Box<RecordExtension>),
 }
@@ -538,7 +552,7 @@ impl OfferTerms {
         action: Action,
     ) -> Result<Outcome, Problem> {
         Ok(match self {
-            Self::Stated(limits) => writer.write_with_limits(key, action, &limits).await?,
+            Self::Stated(stated) => writer.write_with_rules(key, action, &stated).await?,
             Self::Resolved(extension) => writer.write_with_terms(key, action, *extension).await?,
         })
     }

@@ -84,6 +84,10 @@ impl ReceiptItem {
     pub(super) fn is_ticket(&self) -> bool {
         self.kind == "ticket"
     }
+
+    pub(super) fn is_donation(&self) -> bool {
+        self.kind == "donation"
+    }
 }
 
 impl ReceiptTax {

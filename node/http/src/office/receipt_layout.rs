@@ -247,6 +247,7 @@ fn item_lines(
         let seat = item.ticket.filter(|_index| item.is_ticket()).and_then(|index| traded.places.get(index));
         let label = match seat {
             Some(seat) => seat_label(seat),
+            None if item.is_donation() => texts.with("summary-donation", "name", &item.name),
             None if item.quantity > 1 => format!("{} x {}", item.quantity, item.name),
             None => item.name.clone(),
         };

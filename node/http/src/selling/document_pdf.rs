@@ -143,6 +143,17 @@ fn amount_lines(texts: Texts, document: &Document, details: Option<&DocumentDeta
     let mut lines = Vec::new();
     for group in group_lines(&document.lines) {
         let line = group[0];
+        if let Some(details) = details.filter(|details| details.donation_position == Some(line.position))
+            && let DocumentItem::Extra { name, .. } = &line.item
+        {
+            let amount: i64 = group.iter().map(|line| line.net).sum();
+            lines.push(Pair(texts.with("summary-donation", "name", name), money(amount)));
+            // The seller's text acknowledges a gift, so a refund omits it.
+            if amount > 0 {
+                lines.extend(text_lines(&details.donation_note));
+            }
+            continue;
+        }
         let mut words = describe_item(texts, &line.item, group.len());
         if let Some(rate) = line.tax_rate {
             words = format!("{words} ({})", tax_label(texts, &describe(line.tax_rate).name, rate));

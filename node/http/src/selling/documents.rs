@@ -89,6 +89,8 @@ struct BillingDocumentBody {
     bank_details: String,
     /// The seller's note. May be empty.
     note: String,
+    /// The seller's text beside the order's donation. May be empty.
+    donation_note: String,
     /// The order's unpaid amount at the time of issue.
     amount_due: MoneyBody,
     /// The deadline for `amount_due`, or null.
@@ -410,6 +412,7 @@ fn render_document(document: &Document, details: &DocumentDetails) -> BillingDoc
         paid_at: details.paid_at.map(|(at_ms, _offset_s)| format_timestamp(at_ms)),
         bank_details: document.payment.bank_details.trim().to_owned(),
         note: details.note.clone(),
+        donation_note: details.donation_note.clone(),
         amount_due: money(document.payment.amount_due),
         due_at: document.payment.due_at_ms.map(format_timestamp),
         pdf_path: format!("/v1{}", document_path(document)),

@@ -2,6 +2,7 @@
 
 pub mod accounting;
 pub(crate) mod accounting_balances;
+pub(crate) mod accounting_items;
 pub mod analytics;
 pub mod bookings;
 pub(crate) mod capacity;

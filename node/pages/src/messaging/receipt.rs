@@ -19,6 +19,7 @@ use crate::messaging::email_dates::format_item;
 use crate::messaging::emails::MessageComposer;
 use crate::messaging::purchase_emails::main_order;
 use crate::selling::booking::describe_payment;
+use crate::selling::donations::donation_note_lines;
 use crate::selling::order_summary::{OrderSummary, SummaryRow, shown_lines};
 use crate::selling::performance_text::merge_terms;
 
@@ -35,7 +36,7 @@ pub(crate) struct EmailReceipt {
     pub(crate) total: SummaryRow,
     /// Fees and tax that the total includes.
     pub(crate) included: Vec<SummaryRow>,
-    /// The payment method and the cancellation terms.
+    /// The seller's text for a donation, the payment method and the cancellation terms.
     pub(crate) notes: Vec<String>,
     /// Label and URL of the PDF receipt, if the order can have one.
     pub(crate) document: Option<(String, String)>,
@@ -103,7 +104,9 @@ impl MessageComposer {
         }
         // The summary's first row is the sum of the tickets, which are itemized here.
         rows.extend(summary.rows.into_iter().skip(1));
-        let mut notes: Vec<String> = Vec::new();
+        let orders = purchase.items.iter().map(|item| &item.order);
+        let mut notes: Vec<String> =
+            orders.flat_map(|order| donation_note_lines(&self.0, texts, order)).collect();
         notes.extend(order.pricing.is_none().then(|| texts.t("order-lines-not-recorded").into_owned()));
         notes.push(format!("{}: {}", texts.t("payment"), describe_payment(texts, order)));
         notes.extend(invoices);

@@ -50,8 +50,8 @@ use marquee_http::routing::Routes;
 use marquee_http::{App, routes};
 
 use self::books::{
-    account_mapping, accounting, accounting_balances, balances, daily_summary, documents, journal_export,
-    statements,
+    account_mapping, accounting, accounting_balances, balances, daily_summary, documents, donations,
+    journal_export, statements, ticket_revenue,
 };
 use self::events::{
     bulk_edit, event, event_form, event_list, images, import, publishing, scheduled_emails, standing_event,
@@ -97,6 +97,8 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_VENUE_DELETION, venue_pages::delete_venue)
         .route(&routes::ORGANIZER_OFFICE, box_office::show_box_office)
         .route(&routes::ORGANIZER_BALANCES, balances::show_balances)
+        .route(&routes::ORGANIZER_BALANCES_CSV, balances::export_balances)
+        .route(&routes::ORGANIZER_BALANCES_XLSX, balances::export_balances)
         .route(&routes::ORGANIZER_CARD_PRODUCTS, gift_card_products::show_products)
         .route(&routes::ORGANIZER_CARD_PRODUCTS_POST, gift_card_products::submit_product)
         .route(&routes::ORGANIZER_CARD_PRODUCT_DELETION, gift_card_products::submit_deletion)
@@ -118,6 +120,11 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_SETTLEMENT_XLSX, accounting::export_settlement)
         .route(&routes::ORGANIZER_PERIODS_POST, accounting::close_period)
         .route(&routes::ORGANIZER_ACCOUNTING_BALANCES, accounting_balances::show_balances)
+        .route(&routes::ORGANIZER_DONATIONS_CSV, donations::export_donations)
+        .route(&routes::ORGANIZER_DONATIONS_XLSX, donations::export_donations)
+        .route(&routes::ORGANIZER_TICKET_REVENUE, ticket_revenue::show_ticket_revenue)
+        .route(&routes::ORGANIZER_TICKET_REVENUE_CSV, ticket_revenue::export_ticket_revenue)
+        .route(&routes::ORGANIZER_TICKET_REVENUE_XLSX, ticket_revenue::export_ticket_revenue)
         .route(&routes::ORGANIZER_DEFERRED_CSV, accounting_balances::export_deferred_revenue)
         .route(&routes::ORGANIZER_DEFERRED_XLSX, accounting_balances::export_deferred_revenue)
         .route(&routes::OPERATOR_SELLER_BALANCES, accounting_balances::show_seller_balances)

@@ -23,6 +23,7 @@ mod code_link;
 pub(crate) mod confirmation;
 pub(crate) mod consent;
 pub(crate) mod documents;
+pub(crate) mod donations;
 pub(crate) mod downloads;
 pub(crate) mod erasure;
 pub(crate) mod exchange;

@@ -145,7 +145,7 @@ impl CatalogWriter {
     /// applied.
     #[compile_once]
     pub async fn write(&self, key: Option<RequestKey>, mut action: Action) -> Result<Outcome, WriteError> {
-        let extension = self.derive_extension(&mut action, None)?;
+        let extension = self.derive_extension(&mut action, None, None)?;
         self.execute(key, action, extension.map(ActionExtension::Terms)).await
     }
 

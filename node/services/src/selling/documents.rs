@@ -13,6 +13,7 @@ use marquee_ledger::documents::{
 use marquee_ledger::history::Actor;
 use marquee_ledger::office::till::ReceiptEvent;
 use marquee_ledger::order::OrderStatus;
+use marquee_ledger::pricing::LineKind;
 use marquee_ledger::read::Reader;
 use marquee_ledger::{
     ExtendedCommand, ExtendedRefusal, FatalError, Order, OrderId, OrganizationId, Refusal, RequestKey,
@@ -166,11 +167,28 @@ impl SalesService {
         };
         let mut request = InvoiceRequest::new(mode, document, settings);
         request.has_legal_name = has_legal_name;
+        request.donation_note = self.donation_note(order);
         request.is_in_eu = EU_COUNTRIES.contains(&details.venue.facts.country.as_str());
         match self.0.replica.submit_extended(key, ExtendedCommand::Invoice(Box::new(request))).await?.result {
             Ok(_done) => Ok(Vec::new()),
             Err(ExtendedRefusal::IncompleteInvoice(missing)) => Ok(missing),
             Err(refusal) => Err(refusal.into()),
+        }
+    }
+
+    /// Returns the seller's current text for an order's donation. It is empty if the order has no donation, or if the
+    /// performance now collects for another cause.
+    #[must_use]
+    pub fn donation_note(&self, order: &Order) -> String {
+        let catalog = self.0.replica.catalog_cache().read();
+        let is_current = catalog.performance_or_draft(order.performance).is_some_and(|performance| {
+            let cause = performance.sale.rules().donation.as_ref().map(|donation| &donation.name);
+            order.lines().iter().any(|line| line.kind == LineKind::Donation && Some(&line.name) == cause)
+        });
+        if is_current {
+            catalog.performance_extension(order.performance).donation_note.clone()
+        } else {
+            String::new()
         }
     }
 

@@ -17,7 +17,10 @@ pub(super) fn sales_rule_constraints() -> Vec<(&'static str, Value)> {
     vec![
         (
             "PerformanceForm",
-            json!({"fees": list(), "tiers": list(), "group_discounts": list(), "add_ons": list(), "questions": list()}),
+            json!({
+                "fees": list(), "tiers": list(), "group_discounts": list(), "add_ons": list(), "questions": list(),
+                "donation_note": {"maxLength": INSTRUCTIONS_CHARS_MAX},
+            }),
         ),
         ("PercentValue", json!({"": matching_pattern(PERCENT_PATTERN, "19")})),
         ("PromoPercent", json!({"": matching_pattern(PERCENT_PATTERN, "20")})),

@@ -8,6 +8,7 @@ use marquee_ledger::card_products::{
 use marquee_ledger::pricing::MAX_RULES;
 use marquee_ledger::{PriceListId, VenueId};
 use marquee_state::catalog::entity::Format;
+use marquee_state::catalog::rules::INSTRUCTIONS_CHARS_MAX;
 use marquee_state::catalog::validation::{
     CONCESSIONS_MAX, PRICE_MAX, PRICES_MAX, REFUND_PERCENT_MAX, TEXT_CHARS_MAX,
 };
@@ -38,6 +39,7 @@ pub(super) fn terms_constraints() -> Vec<(&'static str, Value)> {
                 "refund_share_percent": at_most(REFUND_PERCENT_MAX), "ticket_limit": at_most(u16::MAX),
                 "hold_minutes": minutes(1), "extension_minutes": minutes(0), "payment_minutes": minutes(1),
                 "fees": list(), "tiers": list(), "group_discounts": list(), "add_ons": list(), "questions": list(),
+                "donation_note": {"maxLength": INSTRUCTIONS_CHARS_MAX},
             }),
         ),
         (

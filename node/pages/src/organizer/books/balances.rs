@@ -1,7 +1,9 @@
 //! `/organizer/venues/{id}/balances`: a venue's unpaid refunds, open invoices and returns of used tickets.
 
 use askama::Template;
+use axum::http::Uri;
 use axum::response::Response;
+use futures_util::stream::{self, StreamExt};
 use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::extract::{Id, Query};
@@ -16,12 +18,28 @@ use serde::Deserialize;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::orders::order_history::{OrderHistory, acting_accounts, describe_used_return};
 use crate::organizer::orders::settlement::{OpenBalance, open_balances};
+use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
 use crate::organizer::view_models::Breadcrumb;
 use crate::support::staff_names::load_account_names;
 use crate::web::visit::{NavItem, PageLayout};
 
 /// Orders per page in each list.
 const PAGE_SIZE: usize = 50;
+
+const EXPORT: Spreadsheet = Spreadsheet {
+    name: "open-balances",
+    columns: &[
+        "booking_number",
+        "buyer",
+        "buyer_email",
+        "event_title",
+        "starts_at",
+        "kind",
+        "since",
+        "amount",
+        "currency",
+    ],
+};
 
 #[derive(Template)]
 #[template(path = "organizer/balances.html")]
@@ -31,6 +49,8 @@ struct BalancesPage {
     lead: String,
     balances: Vec<(OrderLabel, OpenBalance)>,
     next_balances: Option<String>,
+    csv_href: String,
+    xlsx_href: String,
     /// Whether the page covers a whole venue. The page of one performance omits the returns.
     has_returns: bool,
     returns: Vec<(OrderLabel, String)>,
@@ -99,17 +119,77 @@ pub(in crate::organizer) async fn show_balances(
         query.performance.map_or_else(String::new, |performance| format!("&performance={performance}"));
     let next_balances = last_open.map(|last| format!("{here}?after={last}{filter}"));
     let next_returns = last_returned.map(|last| format!("{here}?returns_after={last}#returns"));
+    let selection = filter.replacen('&', "?", 1);
     let returns = return_rows(&organizer, &returned).await;
     organizer.render(&BalancesPage {
         frame: organizer.layout(NavItem::Organize),
         trail,
         lead,
-        balances: balance_rows(&organizer, &open, query.performance)?,
+        balances: describe_balances(&organizer, &open, query.performance, |order, details, balance| {
+            (OrderLabel::new(&organizer, order, details, balance.since_ms), balance)
+        })?,
         next_balances,
+        csv_href: format!("{here}.csv{selection}"),
+        xlsx_href: format!("{here}.xlsx{selection}"),
         has_returns: query.performance.is_none(),
         returns,
         next_returns,
     })
+}
+
+/// Exports all open balances of a venue, or of one of its performances.
+pub(in crate::organizer) async fn export_balances(
+    organizer: OrganizerContext,
+    Id(id): Id<VenueId>,
+    uri: Uri,
+    Query(query): Query<BalancesQuery>,
+) -> Result<Response, Problem> {
+    if query.performance.is_some_and(|performance| performance.partition() != id.partition()) {
+        return Err(Problem::not_found("performance"));
+    }
+    let batches = stream::try_unfold(Some((organizer, None)), move |progress| {
+        next_exported_batch(progress, id, query.performance)
+    });
+    EXPORT.start(Format::from_uri(&uri), batches.boxed()).await
+}
+
+type ExportProgress = Option<(OrganizerContext, Option<OrderId>)>;
+
+async fn next_exported_batch(
+    progress: ExportProgress,
+    venue: VenueId,
+    performance: Option<PerformanceId>,
+) -> Result<Option<(Vec<Row>, ExportProgress)>, Problem> {
+    let Some((organizer, after)) = progress else { return Ok(None) };
+    let read = move || {
+        let list = performance.map_or(BalanceList::Open, BalanceList::OpenOf);
+        let (orders, next) = list_balances(&organizer.context(), venue, list, after, ROW_BATCH_SIZE)?;
+        let rows = describe_balances(&organizer, &orders, performance, |order, details, balance| {
+            exported_row(order, details, &balance)
+        })?;
+        Ok(Some((rows, next.is_some().then_some((organizer, next)))))
+    };
+    tokio::task::spawn_blocking(read).await.map_err(|_stopped| Failure::Stopping)?
+}
+
+/// The amount is positive if the buyer owes it, and negative if the seller does.
+fn exported_row(order: &Order, details: &PerformanceDetails, balance: &OpenBalance) -> Row {
+    let is_owed_by_seller = balance.refund.is_some() || balance.kind == "remainder";
+    let starts_at = Cell::LocalTime(details.performance.schedule.starts_at_ms, details.zone.clone());
+    vec![
+        Cell::Text(BookingNumber::from(order.id).to_string()),
+        Cell::text(&order.buyer.name),
+        Cell::text(&order.buyer.email),
+        Cell::text(&details.event.facts.title),
+        if details.is_undated() { Cell::Empty } else { starts_at },
+        Cell::text(balance.kind),
+        Cell::LocalTime(balance.since_ms, details.zone.clone()),
+        Cell::Money(
+            if is_owed_by_seller { -balance.minor_units } else { balance.minor_units },
+            order.currency,
+        ),
+        Cell::text(order.currency.code()),
+    ]
 }
 
 pub(in crate::organizer) fn balances_path(venue: VenueId) -> String {
@@ -117,11 +197,12 @@ pub(in crate::organizer) fn balances_path(venue: VenueId) -> String {
 }
 
 /// Lists each refund under the order that it is for. With `performance`, omits the balances of other performances.
-fn balance_rows(
+fn describe_balances<T>(
     organizer: &OrganizerContext,
     orders: &[Order],
     performance: Option<PerformanceId>,
-) -> Result<Vec<(OrderLabel, OpenBalance)>, Failure> {
+    describe: impl Fn(&Order, &PerformanceDetails, OpenBalance) -> T,
+) -> Result<Vec<T>, Failure> {
     let is_listed = |order: &&Order| performance.is_none_or(|performance| order.performance == performance);
     let mut rows = Vec::new();
     for payer in orders {
@@ -135,7 +216,7 @@ fn balance_rows(
             let Some(order) = purchase.orders().iter().filter(is_subject).find(is_listed) else { continue };
             // Orders of another organizer's event at this venue stay private.
             let Ok(details) = organizer.load_performance(order.performance) else { continue };
-            rows.push((OrderLabel::new(organizer, order, &details, balance.since_ms), balance));
+            rows.push(describe(order, &details, balance));
         }
     }
     Ok(rows)

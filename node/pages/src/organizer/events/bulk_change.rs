@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures_util::future::join_all;
 use marquee_cluster::queries::kills::{SeatKills, SeatKillsQuery};
 use marquee_cluster::replica::Failure;
 use marquee_cluster::reports::revenue::RevenueTotals;
@@ -96,8 +97,34 @@ impl Reviewed {
 }
 
 impl Change {
-    /// Describes the effect on a performance, without changing it.
-    pub(in crate::organizer) async fn plan(
+    /// Describes the effect on each performance, without changing any.
+    pub(in crate::organizer) async fn plan_all(
+        &self,
+        organizer: &OrganizerContext,
+        performances: &[PerformanceDetails],
+    ) -> Result<Vec<Result<Plan, NotChanged>>, Failure> {
+        let mut requests = Vec::new();
+        for details in performances {
+            requests.push(self.plan(organizer, details));
+        }
+        let mut plans = join_all(requests).await;
+        if !matches!(self, Self::Cancel { .. }) {
+            return Ok(plans);
+        }
+        // A purchase's fee and donation are refunded with its last performance, so the amounts depend on each other.
+        let canceled: Vec<PerformanceId> = plans.iter().flatten().map(|plan| plan.reviewed.id).collect();
+        let refunds = organizer.app.selling.cancellation_refunds(&canceled).await?;
+        for (details, plan) in performances.iter().zip(&mut plans) {
+            if let (Ok(plan), Some(refunds)) = (plan, refunds.get(&details.performance.id)) {
+                plan.revenue.set_refunds(refunds);
+                let currency = Some(details.performance.sale.currency);
+                plan.lines = vec![describe_refunds(&organizer.localizer, &plan.revenue, currency)];
+            }
+        }
+        Ok(plans)
+    }
+
+    async fn plan(
         &self,
         organizer: &OrganizerContext,
         details: &PerformanceDetails,
@@ -214,7 +241,8 @@ impl Change {
         let result = if let Some(extension) = extension {
             organizer.writer.write_with_terms(key, action, extension).await
         } else if let Self::Rules(copy) = self {
-            organizer.writer.write_with_limits(key, action, &copy.limits(organizer)).await
+            let stated = copy.to_terms(organizer, details)?;
+            organizer.writer.write_with_rules(key, action, &stated).await
         } else {
             organizer.writer.write(key, action).await
         };

@@ -163,7 +163,7 @@ pub(in crate::organizer) async fn submit_form(
         page.apply(&organizer, &selection, &change, &form_state.fields, posted.content_idempotency_key())
             .await;
     } else {
-        page.preview(&organizer, &selection, &change, &form_state.fields).await;
+        page.preview(&organizer, &selection, &change, &form_state.fields).await?;
     }
     page.rows.extend(selection.unavailable_rows(&organizer.localizer));
     organizer.render(&page)
@@ -320,13 +320,9 @@ impl BulkEditPage {
         selection: &Selection,
         change: &Change,
         fields: &FormValues,
-    ) {
+    ) -> Result<(), Problem> {
         let localizer = &organizer.localizer;
-        let mut requests = Vec::new();
-        for details in &selection.editable {
-            requests.push(change.plan(organizer, details));
-        }
-        let plans = join_all(requests).await;
+        let plans = change.plan_all(organizer, &selection.editable).await?;
         let mut form = self.repeat_fields(localizer, fields);
         let (mut count, mut revenue, mut currency) = (0_u64, RevenueTotals::default(), None);
         let mut actions = Vec::new();
@@ -354,6 +350,7 @@ impl BulkEditPage {
         // Without a label, the template omits the confirm button.
         let label = if count == 0 { String::new() } else { self.heading.clone() };
         self.confirmation = Some(form.with_submit_label(label));
+        Ok(())
     }
 
     async fn apply(

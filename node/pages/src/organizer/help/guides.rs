@@ -13,6 +13,7 @@ const GUIDES: &[(&str, &str)] = &[
     ("/organizer/accounting/balances", "accounting#balances"),
     ("/organizer/accounting/statement-entries", "accounting#fees-and-payouts"),
     ("/organizer/accounting/summary", "accounting-exports"),
+    ("/organizer/accounting/ticket-revenue", "accounting#ticket-revenue-by-event"),
     ("/organizer/analytics", "sales"),
     ("/organizer/api-keys", "organizations#api-keys"),
     ("/organizer/audit", "organizations#audit-log"),

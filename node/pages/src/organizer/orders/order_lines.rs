@@ -98,11 +98,11 @@ pub(in crate::organizer) fn amount_cells(order: &Order, ticket: Option<usize>) -
     ]
 }
 
-/// Returns the amounts of the order's add-ons and of its donation.
-pub(in crate::organizer) fn extra_cells(order: &Order) -> [Cell; 2] {
+/// Returns the amount of the order's add-ons, and the `donation` that it still has.
+pub(in crate::organizer) fn extra_cells(order: &Order, donation: i64) -> [Cell; 2] {
     [
         sum_cell(order, |line| line.add_on().is_some(), OrderLine::amount),
-        sum_cell(order, |line| line.kind == LineKind::Donation, OrderLine::amount),
+        if order.pricing.is_some() { Cell::Money(donation, order.currency) } else { Cell::Empty },
     ]
 }
 

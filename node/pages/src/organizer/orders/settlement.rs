@@ -46,6 +46,7 @@ pub(in crate::organizer) struct OpenBalance {
     pub(in crate::organizer) kind: &'static str,
     pub(in crate::organizer) description: String,
     pub(in crate::organizer) amount: String,
+    pub(in crate::organizer) minor_units: i64,
     pub(in crate::organizer) since_ms: u64,
     /// The refund, if the balance is a debt.
     pub(in crate::organizer) refund: Option<RefundId>,
@@ -75,11 +76,11 @@ pub(in crate::organizer) fn open_balances(
             href: settlement_path(organizer, order.id, *action),
             label: localizer.t(text_keys(*action).0),
         });
-        let amount = localizer.format_money(amount, order.currency);
         OpenBalance {
             kind,
             description: localizer.t(key),
-            amount,
+            amount: localizer.format_money(amount, order.currency),
+            minor_units: amount,
             since_ms,
             refund: None,
             links: links.collect(),

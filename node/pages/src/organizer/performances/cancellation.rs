@@ -95,7 +95,12 @@ async fn build_page(
     let localizer = &organizer.localizer;
     let performance = &details.performance;
     let event = &details.event;
-    let takings = organizer.app.selling.uncached_revenue(performance.id).await?;
+    let mut takings = organizer.app.selling.uncached_revenue(performance.id).await?;
+    if let Some(refunds) =
+        organizer.app.selling.cancellation_refunds(&[performance.id]).await?.get(&performance.id)
+    {
+        takings.set_refunds(refunds);
+    }
     let counts = organizer
         .app
         .selling

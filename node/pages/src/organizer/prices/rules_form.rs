@@ -23,6 +23,8 @@ use crate::organizer::localizer::Localizer;
 
 /// Maximum length of a key that is derived from a name.
 const DERIVED_KEY_CHARS_MAX: usize = 40;
+/// The one field that the API has beside its rule, as `donation_note`.
+const DONATION_NOTE: &str = "donation-note";
 /// An integer that the API stores in 16 bits.
 const COUNT: InputKind = InputKind::Number(u16::MAX as u32);
 
@@ -177,6 +179,8 @@ pub(in crate::organizer) const SECTIONS: &[Section] = &[
         inputs: &[
             Input::new("name", "rules-cause", InputKind::Text).required(),
             Input::new("suggested_amounts", "rules-suggested", InputKind::Amounts),
+            Input::new("note", "rules-donation-note", InputKind::Paragraph)
+                .hinted("rules-donation-note-hint"),
         ],
     },
     Section {
@@ -219,6 +223,9 @@ pub(in crate::organizer) fn rules_to_fields(
         for (row, rule) in rules.iter().enumerate() {
             section.push_fields(row, rule, currency, &mut fields);
         }
+    }
+    if !terms.donation_note.is_empty() {
+        fields.push(DONATION_NOTE, terms.donation_note.as_str());
     }
     for row in 0..MAX_RULES {
         fields.map_values(&format!("tiers-{row}-until"), |until| {
@@ -290,6 +297,9 @@ pub(in crate::organizer) fn parse_rules(
     for section in SECTIONS {
         document.insert(section.field.name().to_owned(), section.parse(fields, Some(currency), errors));
     }
+    let note =
+        document.get_mut("donation").and_then(Value::as_object_mut).and_then(|rule| rule.remove("note"));
+    document.extend(note.map(|note| ("donation_note".to_owned(), note)));
     deserialize(Value::Object(document), errors)
 }
 
@@ -317,6 +327,9 @@ pub(in crate::organizer) fn parse_tax(
 
 /// Maps a JSON pointer, without its leading slash, to a field name.
 pub(in crate::organizer) fn field_for_pointer(pointer: &str) -> String {
+    if pointer == "donation_note" {
+        return DONATION_NOTE.to_owned();
+    }
     let segments: Vec<&str> = pointer.split('/').collect();
     match SECTIONS.iter().find(|section| section.field.name() == segments[0] && section.add.is_some()) {
         // The list is too long.

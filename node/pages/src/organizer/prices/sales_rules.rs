@@ -5,7 +5,6 @@ use axum::response::Response;
 use marquee_http::Problem;
 use marquee_http::extract::Id;
 use marquee_ledger::PerformanceId;
-use marquee_ledger::pricing::QuantityLimits;
 use marquee_ledger::stock::Stock;
 use marquee_services::catalog::terms::{ListChoice, PartialTerms, TermsField, TermsRequest};
 use marquee_services::selling::PerformanceDetails;
@@ -112,7 +111,7 @@ pub(in crate::organizer) async fn submit_rules(
     let result = if basis.list.is_some() {
         organizer.writer.write_with_terms(key, action, extension).await
     } else {
-        organizer.writer.write_with_limits(key, action, &extension.limits).await
+        organizer.writer.write_with_rules(key, action, &editor.resolved.terms).await
     };
     match state.record_result(result, |pointer| FieldNames::default().for_pointer(pointer))? {
         Some(_outcome) => Ok(redirect_to(&next)),
@@ -154,12 +153,7 @@ impl RulesCopy {
         self.source.performance.stamp.version.to_string()
     }
 
-    /// Returns the quantities of the source's tiers and add-ons.
-    pub(in crate::organizer) fn limits(&self, organizer: &OrganizerContext) -> QuantityLimits {
-        organizer.app.replica.catalog_cache().read().quantity_limits(self.source.performance.id).clone()
-    }
-
-    /// Returns the copied rules with their quantities. Skips a target whose currency does not match their amounts.
+    /// Returns the copied rules with their quantities and note. Skips a target whose currency does not match their amounts.
     pub(in crate::organizer) fn to_terms(
         &self,
         organizer: &OrganizerContext,
@@ -178,7 +172,10 @@ impl RulesCopy {
         }
         let mut terms = PartialTerms::default();
         terms.rules.clone_from(&self.rules);
-        terms.limits = self.limits(organizer);
+        let catalog = organizer.app.replica.catalog_cache().read();
+        let extension = catalog.performance_extension(self.source.performance.id);
+        terms.limits.clone_from(&extension.limits);
+        terms.donation_note.clone_from(&extension.donation_note);
         Ok(terms)
     }
 }

@@ -338,7 +338,7 @@ fn order_row(exported: &ExportedOrder, details: &PerformanceDetails) -> Row {
     ]);
     row.extend(amount_cells(order, None));
     row.extend(detail_cells(order));
-    row.extend(extra_cells(order));
+    row.extend(extra_cells(order, exported.donation));
     let later: Vec<String> = order.successors().iter().map(|later| later.order.to_string()).collect();
     row.push(Cell::text(later.join(" ")));
     row.extend(tender_cells(exported));

@@ -20,6 +20,7 @@ use marquee_services::selling::reports::order_list::SellerOrders;
 use marquee_state::partition::Partition;
 
 use super::spreadsheet::ROW_BATCH_SIZE;
+use crate::selling::donations::{donation_line, open_donation};
 
 const PAGE_SIZE: usize = 128;
 
@@ -40,6 +41,8 @@ pub(in crate::organizer) struct ExportedOrder {
     pub(in crate::organizer) refunds_owed: i64,
     /// The cash rounding of balances that a till settled after the sale.
     pub(in crate::organizer) settled_rounding: i64,
+    /// See [`open_donation`].
+    pub(in crate::organizer) donation: i64,
     pub(in crate::organizer) campaign: Option<Campaign>,
     pub(in crate::organizer) attendees: Attendees,
 }
@@ -115,6 +118,7 @@ pub(in crate::organizer) async fn load_details(
         used: None,
         payments: Vec::new(),
         settled_rounding: 0,
+        donation: 0,
         campaign: None,
         attendees: Attendees::default(),
     };
@@ -128,6 +132,9 @@ pub(in crate::organizer) async fn load_details(
     let records = RemoteRecords::fetch(selling.replica(), &ids).await?;
     for exported in &mut batch {
         exported.attendees = records.attendees(selling, &exported.order)?;
+        if donation_line(&exported.order).is_some() {
+            exported.donation = open_donation(&records.purchase_view(selling, &exported.order)?);
+        }
     }
     add_purchase_amounts(selling, &records, &mut batch)?;
     Ok(batch)

@@ -11,6 +11,7 @@ use marquee_texts::{FormattedTime, Texts};
 
 use super::access::OpenedPurchase;
 use super::checkout_orders;
+use crate::selling::donations::{donation_line, donation_note_lines, open_donation};
 use crate::selling::order_summary::OrderSummary;
 use crate::selling::payment_notices::{RefundView, refund_view};
 use crate::web::visit::PageContext;
@@ -22,6 +23,8 @@ pub(super) struct MoneySection {
     pub(super) payment: String,
     /// The checkout as it was placed.
     pub(super) summary: OrderSummary,
+    /// The seller's text for a donation that was not refunded.
+    pub(super) donation_note: Vec<String>,
     pub(super) is_tax_recorded: bool,
     /// Each with the name of its item.
     pub(super) refunds: Vec<(RefundView, Option<String>)>,
@@ -43,6 +46,12 @@ impl MoneySection {
         } else {
             OrderSummary::for_purchase(texts, &app.selling.purchase_view(order)?, &taxes)
         };
+        let mut donation_note = Vec::new();
+        for donor in paid.iter().filter(|paid| donation_line(paid).is_some() && !paid.is_unpaid_transfer()) {
+            if open_donation(&app.selling.purchase_view(donor)?) > 0 {
+                donation_note.extend(donation_note_lines(app, texts, donor));
+            }
+        }
         let history = PurchaseSummary::new(app, texts, order, paid)?;
         let has_history = paid.len() > together.len()
             || history.payments.len() > 1
@@ -52,6 +61,7 @@ impl MoneySection {
             placed: texts.format_time(order.placed_at_ms, &first.performance.zone, app.now_ms()),
             payment: describe_payment(texts, together.first().unwrap_or(order)),
             summary,
+            donation_note,
             is_tax_recorded: order.pricing.is_some(),
             refunds: purchase_refunds(paid, &purchase.details)
                 .into_iter()

@@ -9,7 +9,7 @@ use marquee_state::catalog::command::{Action, Command, Outcome, Refusal};
 use marquee_state::catalog::validation::FieldFaults;
 use marquee_state::catalog::{ExtendedCommand, ExtendedOutcome, ExtendedRefusal};
 
-use super::{RecordExtension, ResolvedTerms, Resolver, TermsRequest};
+use super::{PartialTerms, RecordExtension, ResolvedTerms, Resolver, TermsRequest};
 use crate::catalog::{ActionExtension, CatalogWriter, WriteError};
 
 impl CatalogWriter {
@@ -34,7 +34,23 @@ impl CatalogWriter {
         self.execute(key, action, Some(ActionExtension::Terms(Box::new(extension)))).await
     }
 
-    /// Like [`write`](Self::write), with the quantities of the tiers and add-ons that the action's offer states.
+    /// Like [`write`](Self::write). `stated` has the quantities and the donation's note for the rules in the action's offer.
+    ///
+    /// # Errors
+    /// See [`write`](Self::write).
+    #[compile_once]
+    pub async fn write_with_rules(
+        &self,
+        key: Option<RequestKey>,
+        mut action: Action,
+        stated: &PartialTerms,
+    ) -> Result<Outcome, WriteError> {
+        let extension =
+            self.derive_extension(&mut action, Some(&stated.limits), Some(&stated.donation_note))?;
+        self.execute(key, action, extension.map(ActionExtension::Terms)).await
+    }
+
+    /// Like [`write_with_rules`](Self::write_with_rules), but keeps the donation's note.
     ///
     /// # Errors
     /// See [`write`](Self::write).
@@ -45,16 +61,17 @@ impl CatalogWriter {
         mut action: Action,
         limits: &QuantityLimits,
     ) -> Result<Outcome, WriteError> {
-        let extension = self.derive_extension(&mut action, Some(limits))?;
+        let extension = self.derive_extension(&mut action, Some(limits), None)?;
         self.execute(key, action, extension.map(ActionExtension::Terms)).await
     }
 
-    /// Returns the extension for an action that changes a performance's limits or its price list. For a new list, the
+    /// Returns the extension for an action that changes a performance's limits, note or price list. For a new list, the
     /// action gets that list's terms. All other actions need no extension.
     pub(in crate::catalog) fn derive_extension(
         &self,
         action: &mut Action,
         limits: Option<&QuantityLimits>,
+        donation_note: Option<&str>,
     ) -> Result<Option<Box<RecordExtension>>, WriteError> {
         let (id, version, schedule, offer) =
             if let Action::UpdatePerformance { performance, version, offer } = &*action {
@@ -64,11 +81,15 @@ impl CatalogWriter {
             } else {
                 let mut extension = RecordExtension::default();
                 extension.limits = limits.cloned().unwrap_or_default();
+                donation_note.unwrap_or_default().clone_into(&mut extension.donation_note);
                 return Ok((!extension.is_empty()).then(|| Box::new(extension)));
             };
         let (catalog, settings) = (self.replica.catalog_cache().read(), self.replica.context().settings());
         let stored = catalog.performance_extension(id);
-        if stored.is_empty() && limits.is_none_or(QuantityLimits::is_empty) {
+        if stored.is_empty()
+            && limits.is_none_or(QuantityLimits::is_empty)
+            && donation_note.is_none_or(str::is_empty)
+        {
             return Ok(None);
         }
         // Resolving drops unknown prices, so the caller's own offer is checked first.
@@ -81,7 +102,10 @@ impl CatalogWriter {
         if let Some(offer) = offer {
             let map_version = offer.seat_map_version.unwrap_or(performance.seat_map_version);
             offer.check_keys(hall, map_version)?;
-            extension = stored.after_update(performance, hall, offer, limits.unwrap_or(&stored.limits));
+            let mut stated = PartialTerms::default();
+            stated.limits.clone_from(limits.unwrap_or(&stored.limits));
+            donation_note.unwrap_or(&stored.donation_note).clone_into(&mut stated.donation_note);
+            extension = stored.after_stated_update(performance, hall, offer, &stated);
             request = request.in_hall(&catalog, hall, Some(map_version));
             request.formats.clone_from(offer.formats.as_ref().unwrap_or(&performance.formats));
             request.accessibility.clone_from(&offer.accessibility);
@@ -89,7 +113,9 @@ impl CatalogWriter {
         }
         let resolver = Resolver::new(&catalog, &settings.cluster.selling);
         let offer = if resolver.price_list(&request) == resolver.price_list(&before) {
-            offer.filter(|_offer| extension.limits != stored.limits).cloned()
+            let is_changed =
+                extension.limits != stored.limits || extension.donation_note != stored.donation_note;
+            offer.filter(|_offer| is_changed).cloned()
         } else {
             let (resolved, mut faults) = (resolver.resolve(&request), FieldFaults::default());
             let offer = resolved.to_offer(schedule, &mut faults);

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use marquee_cluster::queries::orders::RevenueQuery;
+use marquee_cluster::queries::orders::{PerformanceRefundsQuery, RevenueQuery};
 use marquee_cluster::queries::sales::InventoryQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::capacity::AreaCount;
 use marquee_ledger::terms::PerformanceStatus;
-use marquee_ledger::{EventId, PerformanceId, read};
+use marquee_ledger::{Currency, EventId, PerformanceId, read};
 use marquee_replication::GroupId;
 use marquee_state::partition::Partition;
 
@@ -259,6 +259,33 @@ impl SalesService {
     /// If the performance's group does not respond.
     pub async fn uncached_revenue(&self, performance: PerformanceId) -> Result<RevenueTotals, Failure> {
         fetch_revenue(self.0.replica.clone(), vec![performance]).await
+    }
+
+    /// Returns the amounts that each performance refunds if all of `performances` are canceled, in minor units. A
+    /// purchase's fee and donation count for its last performance. During an upgrade, the result omits the venues whose
+    /// leader cannot calculate it.
+    ///
+    /// # Errors
+    /// If a venue's home node does not respond.
+    #[compile_once]
+    pub async fn cancellation_refunds(
+        &self,
+        performances: &[PerformanceId],
+    ) -> Result<BTreeMap<PerformanceId, BTreeMap<Currency, i64>>, Failure> {
+        let replica = &self.0.replica;
+        let mut by_venue = BTreeMap::<u32, Vec<PerformanceId>>::new();
+        for id in performances {
+            by_venue.entry(id.partition()).or_default().push(*id);
+        }
+        let mut refunds = BTreeMap::new();
+        for (venue, ids) in by_venue {
+            let query = PerformanceRefundsQuery::new(ids.clone());
+            let answer = replica.context().query_extended(replica.id(), Partition::Venue(venue), query).await;
+            if !matches!(answer, Err(Failure::TooNew { .. })) {
+                refunds.extend(ids.into_iter().zip(answer?));
+            }
+        }
+        Ok(refunds)
     }
 
     /// Returns whether a performance can be deleted: it is scheduled and has never had an order, or all its orders

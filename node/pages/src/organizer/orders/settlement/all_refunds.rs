@@ -83,6 +83,7 @@ pub(super) fn build_page(
     Ok(SettlementPage {
         heading: localizer.t("balances-all-paid"),
         balance: (total > 0).then(|| OpenBalance {
+            minor_units: total,
             kind: "manual",
             description: localizer.t("balances-all-refunds"),
             amount: localizer.format_money(total, order.currency),

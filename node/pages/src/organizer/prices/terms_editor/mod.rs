@@ -337,5 +337,5 @@ fn digest_rule(terms: &PartialTerms, field: TermsField) -> String {
     let mut only = terms.clone();
     only.retain(&|other| other == field);
     only.rules.retain(|rule| !rule.is_removal());
-    digest(&format!("{:?}{:?}", only.rules, only.limits))
+    digest(&format!("{:?}{:?}{}", only.rules, only.limits, only.donation_note))
 }

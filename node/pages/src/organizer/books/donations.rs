@@ -1,0 +1,70 @@
+//! The download of donations, with one row for each journal entry that changes one.
+
+use axum::http::Uri;
+use axum::response::Response;
+use futures_util::stream::{self, StreamExt};
+use marquee_http::Problem;
+use marquee_http::extract::Query;
+use marquee_http::selling::accounting::{PeriodChoice, VenueChoice};
+use marquee_ledger::BookingNumber;
+use marquee_services::accounting::JournalCursor;
+use marquee_services::accounting_items::Donations;
+use marquee_services::report_params::ReportPeriod;
+use marquee_services::settlement::local_date;
+
+use crate::organizer::access::OrganizerContext;
+use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
+
+const DONATIONS: Spreadsheet = Spreadsheet {
+    name: "donations",
+    columns: &[
+        "date",
+        "donor",
+        "donor_email",
+        "cause",
+        "amount",
+        "currency",
+        "transaction",
+        "booking_number",
+        "venue",
+        "entry",
+        "booked_amount",
+    ],
+};
+
+type Progress = Option<(Donations, Option<JournalCursor>)>;
+
+pub(in crate::organizer) async fn export_donations(
+    organizer: OrganizerContext,
+    uri: Uri,
+    Query(venue): Query<VenueChoice>,
+    Query(period): Query<PeriodChoice>,
+    Query(days): Query<ReportPeriod>,
+) -> Result<Response, Problem> {
+    let context = organizer.context();
+    let seller = organizer.grant.organization;
+    let donations = Donations::select(&context, seller, &venue.venue_id, &period.period, &days).await?;
+    let batches = stream::try_unfold(Some((donations, None)), next_batch);
+    DONATIONS.start(Format::from_uri(&uri), batches.boxed()).await
+}
+
+async fn next_batch(progress: Progress) -> Result<Option<(Vec<Row>, Progress)>, Problem> {
+    let Some((donations, cursor)) = progress else { return Ok(None) };
+    let Some(page) = donations.page(cursor, ROW_BATCH_SIZE).await? else { return Ok(None) };
+    let rows = page.entries.into_iter().map(|entry| {
+        vec![
+            Cell::Text(local_date(entry.at_ms, &page.venue.zone).to_string()),
+            Cell::Text(entry.donor),
+            Cell::Text(entry.donor_email),
+            Cell::Text(entry.cause),
+            Cell::Money(entry.change.amount, entry.currency),
+            Cell::text(entry.currency.code()),
+            entry.transaction.map_or(Cell::Empty, |cause| Cell::text(cause.name())),
+            Cell::Text(BookingNumber::from(entry.order).to_string()),
+            Cell::text(&page.venue.name),
+            Cell::Integer(entry.number as i64),
+            Cell::Money(entry.change.booked, entry.currency),
+        ]
+    });
+    Ok(Some((rows.collect(), page.next.is_some().then_some((donations, page.next)))))
+}
