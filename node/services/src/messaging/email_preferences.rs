@@ -138,8 +138,8 @@ pub async fn fetch_opt_outs(
 }
 
 /// Returns the opt-outs stored for the account's current e-mail address, if that differs from the mailbox
-/// `at`. They also apply to `at`, because e-mails about tickets go to the address used for the purchase even
-/// after the account's address has changed.
+/// `at`. They also apply to `at`, because e-mails about tickets go to the e-mail address on the order, which
+/// can differ from the account's.
 ///
 /// # Errors
 /// If the account's group or its mailbox's group does not respond.

@@ -14,7 +14,7 @@ use crate::cluster::venue_takeover::BoxOfficeCluster;
 use crate::fixtures::test_node::{build_request, send};
 use crate::messaging::transactional_email::wait_for_email;
 
-async fn create_confirmed_account(app: &App, email: &str) -> AccountId {
+pub(super) async fn create_confirmed_account(app: &App, email: &str) -> AccountId {
     let new = NewAccount {
         email: email.parse().unwrap(),
         name: "Guest".parse().unwrap(),

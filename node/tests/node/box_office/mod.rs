@@ -1,7 +1,9 @@
 //! The box office API.
 
 mod account_deletion;
+mod account_email;
 mod assignments;
+mod audiences;
 mod back_office;
 mod baskets;
 mod branches;
