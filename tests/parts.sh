@@ -75,7 +75,8 @@ part_lighthouse() {
 }
 
 part_integrations() {
-  needs rust browser python nginx prometheus servers build || return
+  needs rust browser python nginx prometheus servers hledger build || return
+  check "the journal export in hledger" env PYTHONPATH=simulations/speed tests/counterparts/hledger.py "$bin/marquee"
   check "nginx configurations" tests/nginx "$bin/marquee"
   check "generated API client" tests/generated-client "$bin/marquee"
   check "alert rules" promtool test rules config/monitoring/alerts.test.yml

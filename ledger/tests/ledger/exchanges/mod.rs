@@ -7,6 +7,7 @@ mod add_ons;
 mod attendees;
 mod discarded;
 mod discounts;
+mod donations;
 mod free_orders;
 mod imported;
 mod merge;

@@ -24,6 +24,8 @@ pub(super) struct Exchange<'e> {
     pub(super) is_by_buyer: bool,
     pub(super) waives_difference: bool,
     pub(super) has_full_refund: bool,
+    /// From feature level 22 on, the donation stays with its order.
+    pub(super) moves_donation: bool,
     /// The unused part of the code `BUDGET`.
     pub(super) budget: i64,
 }
@@ -339,6 +341,8 @@ impl Exchange<'_> {
                 set_amount(&mut line, booked.open.gross());
                 let moves = if booked.is_add_on && self.performance != old.performance {
                     booked.is_sold && order.performance == old.performance && self.moves_add_ons()
+                } else if line.kind == LineKind::Donation && !self.moves_donation {
+                    false
                 } else {
                     order.id == old.id && (ticket.is_some() || (booked.is_sold && self.takes_last_ticket()))
                 };

@@ -21,7 +21,7 @@ pub(super) struct Quote {
     /// The price, credit, refund and fee of the replaced tickets, in an exchange that predates feature level 15.
     pub(super) older_settlement: Option<[i64; 4]>,
     pub(super) has_full_refund: bool,
-    /// Whether the exchange takes the old order's fees, add-ons and donation along.
+    /// Whether the exchange takes the old order's fees and add-ons along.
     pub(super) moves_extras: bool,
     /// Whether a history has had the order.
     pub(super) is_ordered: bool,

@@ -7,7 +7,7 @@ use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::BranchCommand;
 use marquee_ledger::office::till::{Operation, RequestedSeats, Sale, Tender, TillCommand};
 use marquee_ledger::pricing::{LineKind, SaleKind};
-use marquee_ledger::{Command, OfficeId, PerformanceId, TicketId};
+use marquee_ledger::{Command, OfficeId, PerformanceId, TicketId, levels};
 
 use super::books::OrderBooks;
 use super::exchange_prices::Exchange;
@@ -171,6 +171,7 @@ impl World {
                 true => self.has_full_refund(&old.order),
                 false => self.is_rescheduled_since(old.order.placed_at_ms),
             },
+            moves_donation: self.ledger.level < levels::DONATIONS,
             budget: self.code_allowance("BUDGET", None).1,
         };
         let quote = if self.has_transactions() {

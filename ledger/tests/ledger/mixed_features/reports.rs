@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use marquee_ledger::accounting::{Account, JournalRow, TaxClass};
+use marquee_ledger::accounting::{Account, JournalRow, TaxClass, TicketRevenue};
 use marquee_ledger::commerce::{Amount, Tender, TransactionCause};
-use marquee_ledger::pricing::Percent;
+use marquee_ledger::pricing::{LineKind, Percent};
 use marquee_ledger::sales_totals::{Day, SalesTotals};
 use marquee_ledger::{Order, OrderId};
 
@@ -147,6 +147,7 @@ impl World {
         let rows = journal_rows(&self.ledger, 0);
         for (id, books) in self.books.orders.clone() {
             let own = || rows.values().filter(|row| row.order().is_some_and(|order| order.id == id));
+            self.check_item_reports(&books, &Vec::from_iter(own()));
             if books.order.pricing.is_none() {
                 // A correction applies to the charges that predate the journal.
                 let changes = own().filter(|row| {
@@ -175,6 +176,38 @@ impl World {
         let lines = rows.values().filter(|row| row.order().is_none()).flat_map(JournalRow::lines);
         let bank: i64 = lines.filter(|line| line.account == Account::Bank).map(|line| line.amount).sum();
         self.require(bank == self.books.statements.values().sum::<i64>(), Invariant::BooksMatchMoney, &bank);
+    }
+
+    /// Compares an order's part of the list of donations and of the ticket revenue report with the accounts of its
+    /// `rows`, and with its lines.
+    fn check_item_reports(&mut self, books: &OrderBooks, rows: &[&JournalRow]) {
+        let credit = |account: Account| -> i64 {
+            let lines = rows.iter().flat_map(|row| row.lines());
+            lines.filter(|line| line.account == account).map(|line| -line.amount).sum()
+        };
+        let donations = Vec::from_iter(rows.iter().filter_map(|row| row.donation_change()));
+        let mut revenue = TicketRevenue::default();
+        for row in rows {
+            revenue += self.ledger.read(|reader| reader.ticket_revenue(row)).unwrap();
+        }
+        let reported = [donations.iter().map(|change| change.booked).sum(), revenue.sales, revenue.imported];
+        let booked = [Account::Donations, Account::Tickets, Account::ImportedSales].map(credit);
+        self.require(reported == booked, Invariant::ReportsAgree, &(books.order.id, reported, booked));
+
+        // The refunds in older entries name no line, and an order without lines has no tax.
+        if books.order.pricing.is_none() || rows.iter().any(|row| row.transaction().is_none()) {
+            return;
+        }
+        let lines = || books.order.lines().iter().zip(&books.lines);
+        let given = lines().filter(|(ordered, _line)| ordered.kind == LineKind::Donation);
+        let tickets = lines().filter(|(_ordered, line)| line.is_ticket && line.is_sold);
+        let expected: [i64; 2] = [
+            given.map(|(_ordered, line)| line.open.gross()).sum(),
+            tickets.map(|(_ordered, line)| line.open.net).sum(),
+        ];
+        let reported = [donations.iter().map(|change| change.amount).sum(), revenue.net()];
+        self.require(reported == expected, Invariant::ReportsAgree, &(books.order.id, reported, expected));
+        self.reached.extend(donations.iter().any(|change| change.amount < 0).then_some("DonationRefunded"));
     }
 }
 

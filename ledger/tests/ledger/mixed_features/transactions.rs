@@ -71,7 +71,7 @@ const STATES: &str = "
     CardExchangeConfirmed CardExchangeDeclined CardExchangeRefunded TillClosed PaidOutTwice
     CodeEdited CodeUseReturned StatementRecorded StatementReversed InvoiceReissued PeriodClosed GuestPeriodClosed
     ReopenedEarly Rebooked LostExchangeRebooked LostExchangeRefunded Adopted AdoptedWithPartner VenueMoved TakenOver
-    AbandonedExchangeRefunded
+    AbandonedExchangeRefunded DonationRefunded
     ExchangeAcrossPerformances BranchTillClosed BranchCardBlocked BackupWithCardExchange HeldRefundSentAgain UnconfirmedRefundRetried";
 
 #[test]

@@ -87,7 +87,6 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("AddOnRuleForm/currency", "must be the performance's currency"),
     ("PerformanceForm/donation_note", "a note needs a donation"),
     ("PartialTermsForm/donation_note", "a note needs a donation"),
-    ("UntaxedTermsForm/donation_note", "a note needs a donation"),
     ("DonationRuleForm/currency", "must be the performance's currency"),
     ("TierForm", "a tier has exactly one end and one reduction, in the performance's currency"),
     ("GroupDiscountForm/cheapest", "must not exceed the group's size"),

@@ -18,7 +18,7 @@ mod performance_forms;
 mod price_lists;
 mod reschedule_and_cancel;
 mod sales;
-mod sales_rules;
+pub(crate) mod sales_rules;
 mod seat_words;
 mod standing_events;
 mod timed_entry;

@@ -9,7 +9,7 @@ use crate::fixtures::test_node::TestResponse;
 use crate::web::pages::{Browser, body_text};
 
 /// Submits the form that posts to `path` as a browser would, with the `entered` values replacing those on the page.
-pub(super) async fn submit(
+pub(crate) async fn submit(
     browser: &mut Browser<'_>,
     page: &TestResponse,
     path: &str,
@@ -79,6 +79,7 @@ async fn rules_are_previewed_saved_and_copied_to_upcoming_performances() {
         ("add_ons-0-name", "Parking pass"),
         ("add_ons-0-amount", "12"),
         ("donation-name", "New roof"),
+        ("donation-note", "Thank you."),
         ("donation-suggested_amounts", "5\r\n10,50"),
         ("questions-0-label", "Meal"),
         ("questions-0-choices", "Fish\r\nVegan"),
@@ -110,6 +111,7 @@ async fn rules_are_previewed_saved_and_copied_to_upcoming_performances() {
         expect_redirect(&submit(&mut browser, &form, &path, &[("fees-0-name", ""), ("copy", "yes")]).await);
     saved.fees.remove(0);
     assert_eq!(rules(show.performance), saved);
+    assert!(body_text(&browser.get(&path).await).contains(">Thank you.</textarea>"));
 
     // The bulk edit copies only the rule that changed.
     let (form, path) = (browser.get(&next).await, format!("/organizer/events/{}/bulk-edit", show.event));
