@@ -1,0 +1,10 @@
+aid-captions = Sous-titres
+aid-audio-description = Audiodescription
+aid-sign-language = Langue des signes
+aid-hearing = Boucle magnétique ou casques
+aid-relaxed = Séance relax
+aid-wheelchair = Places pour fauteuil roulant
+search-accessibility = Accessibilité
+search-accessibility-any = Indifférent
+org-accessibility = Accessibilité
+org-accessibility-hint = Les services d’accessibilité de cette séance.

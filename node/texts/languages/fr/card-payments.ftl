@@ -1,0 +1,71 @@
+problem-gift-card-unknown = Cette carte n’est pas valable ici
+problem-gift-card-unknown-words = Vérifiez le code et l’éventuel PIN. Une carte n’est valable que dans le lieu qui l’a émise.
+problem-gift-card-pin = Ce code est incomplet ou demande un PIN
+problem-gift-card-pin-words = Vérifiez le code. S’il est complet, saisissez aussi le PIN de la carte, ou utilisez-la au guichet.
+problem-gift-card-empty = Cette carte est épuisée
+problem-gift-card-empty-words = Il n’y reste rien, ou un paiement inachevé a réservé le reste.
+problem-gift-card-expired = Cette carte a expiré
+problem-gift-card-expired-words = Utilisez une autre carte ou un autre moyen de paiement.
+problem-gift-card-blocked = Cette carte est bloquée
+problem-gift-card-blocked-words = Le vendeur peut vous en donner la raison. En attendant, utilisez une autre carte ou un autre moyen de paiement.
+problem-gift-card-not-applicable = Cette carte ne peut pas payer cette commande
+problem-gift-card-not-applicable-words = Une carte paie les billets de son propre vendeur, dans sa propre devise. Elle ne peut pas acheter une autre carte.
+problem-pass-limit = Ce pass a atteint sa limite pour cette séance
+problem-pass-limit-words = Payez autrement, ou choisissez une autre séance.
+problem-too-many-gift-cards = Trop de cartes
+problem-too-many-gift-cards-words = Une commande peut utiliser jusqu’à cinq cartes cadeaux ou pass.
+problem-gift-card-guesses = Trop de codes ou de PIN erronés
+problem-gift-card-guesses-words = Vérifiez le code et réessayez plus tard, ou utilisez la carte au guichet.
+problem-gift-card-pending = Cette carte n’est pas encore valable
+problem-gift-card-pending-words = Elle fonctionnera dès que son paiement sera confirmé.
+cards-gift-card = Carte cadeau …{ $suffix }
+cards-credit = Avoir …{ $suffix }
+cards-pass = Pass …{ $suffix }
+cards-code = Code de la carte cadeau ou du pass
+cards-pin = PIN, s’il y en a un
+cards-check = Consulter le solde
+cards-check-lead = Pour les cartes cadeaux, avoirs et pass émis par { $venue }.
+cards-choose-tickets = Choisir des billets
+cards-left = Solde
+cards-reserved = Un paiement inachevé a réservé { $amount } de plus.
+cards-valid-until = Valable jusqu’au { $date }.
+cards-no-expiry = Sans date d’expiration.
+cards-only-at = Valable uniquement dans ce lieu : { $venue }.
+cards-covers = Une entrée couvre un billet jusqu’à { $amount }. Le reste est un supplément.
+cards-visits = { $count ->
+    [one] { $count } entrée
+   *[other] { $count } entrées
+}
+cards-per-performance = Billets par séance : jusqu’à { $count }.
+cards-status-active = Valable
+cards-status-empty = Épuisée
+cards-status-pending = Pas encore payée
+cards-status-expired = Expirée
+cards-status-blocked = Bloquée
+cards-status-frozen = Paiement contesté
+cards-status-canceled = Annulée
+cards-refund-visits = { $count ->
+    [one] { $count } entrée est recréditée sur le pass …{ $suffix }.
+   *[other] { $count } entrées sont recréditées sur le pass …{ $suffix }.
+}
+cards-refund-amount = La somme de { $amount } est recréditée sur la carte cadeau …{ $suffix }.
+cards-as-credit = En avoir
+cards-refund-lost = Si vous n’avez plus la carte, le guichet peut la remplacer.
+cards-visit = Entrée du pass
+cards-qr = Code QR de cette carte, à présenter au guichet
+cards-have = Payer avec une carte cadeau ou un pass
+cards-have-another = Ajouter une autre carte cadeau ou un pass
+cards-not-promo = S’il s’agit d’une carte cadeau ou d’un pass, saisissez le code ci-dessous, avec son éventuel PIN.
+cards-use = Utiliser
+cards-remove = Retirer
+cards-rest = Reste à payer
+cards-left-after = Solde restant : { $left }
+cards-waived = Le reste de { $amount } est trop faible pour un paiement en ligne. Il est déduit du total sous forme de réduction.
+cards-repriced = Un billet payé avec un pass compte pour la valeur d’une entrée, plus l’éventuel supplément.
+cards-order-button = Commander et payer avec la carte cadeau ou le pass
+cards-paid = { $amount } par carte cadeau ou pass
+cards-credit-given = Vous avez un avoir de { $amount } auprès de { $venue }.
+cards-credit-code = Utilisez le code { $code } comme une carte cadeau, en ligne ou au guichet.
+invoicing-tender-gift-card = Carte cadeau ou pass
+cards-exchange-paid = Dont { $amount } par carte cadeau.
+cards-paid-of = Des cartes cadeaux ou des pass ont couvert { $amount } sur les { $total } de cet achat.

@@ -1,0 +1,13 @@
+counter-cash = En espèces au guichet
+counter-card = Par carte au guichet
+counter-invoice = Sur facture ou par un revendeur
+counter-policy = Pour rendre ou échanger des billets, adressez-vous au guichet.
+counter-refund-after-move = Si vous ne pouvez pas venir, rendez les billets là où vous les avez achetés avant le { $until } pour un remboursement intégral.
+counter-owed = À retirer au guichet
+counter-owed-words = La somme de { $amount } vous est due. Veuillez la retirer au guichet du lieu, avec votre numéro de réservation.
+counter-paid-back-words = Le guichet a remboursé { $amount }.
+counter-cancel-warning = Vous retirez votre remboursement au guichet du lieu. Les billets sont aussitôt remis en vente : cette action est irréversible.
+counter-refund-warning = Il s’agit d’une vente au guichet : le remboursement n’est pas automatique et reste dû jusqu’à son versement en caisse.
+counter-reference = Caisse/reçu
+counter-no-address = Acheté au guichet sans adresse e-mail : aucun e-mail n’est envoyé.
+counter-customer = Vente au guichet

@@ -1,0 +1,1 @@
+form-standing-area = Placement libre

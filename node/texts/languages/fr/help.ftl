@@ -1,0 +1,15 @@
+help-lead = Comment réserver, annuler et entrer.
+help-seats = Choisir ses places
+help-seats-live = Le plan est en direct : une place qui devient grise vient d’être prise. Quand vous passez à la commande, vos places sont réservées quelques minutes. Vous pouvez prolonger ce délai une fois. Lors de la commande, vous pouvez changer de tarif et saisir un code promo sans perdre vos places.
+help-seats-keys = Le plan s’utilise à la souris, au toucher ou au clavier ; la liste en dessous présente les mêmes places par secteur et par rang. Les places pour fauteuil roulant sont carrées, avec celles des accompagnateurs à côté.
+help-paying = Paiement
+help-paying-words = Vos données de carte ne sont transmises qu’au prestataire de paiement. Votre banque peut vous demander de confirmer le paiement sur sa propre page. Si votre délai expire pendant le paiement, vous recevez les mêmes places si elles sont encore disponibles, ou sinon un remboursement intégral automatique.
+help-paying-methods = La page de commande indique les moyens de paiement acceptés par le vendeur. Si votre carte est refusée, vérifiez ses données, contactez votre banque ou utilisez un autre moyen.
+help-tickets-words = Vos billets se trouvent dans [Mes réservations]. Présentez le code QR à l’entrée, sur votre téléphone ou sur papier. Vous pouvez donner un billet à quelqu’un d’autre : envoyez-lui le lien que vous recevez. Dès son acceptation, le billet reçoit un code que seule cette personne voit ; d’ici là, vous pouvez le reprendre.
+help-refunds = Annulation et remboursements
+help-refunds-words = La date limite d’annulation et la part remboursée sont indiquées lors de la commande, et ne changent plus après l’achat. Vous pouvez annuler tout ou partie de vos billets, et voir le remboursement avant de confirmer. Si une séance est annulée, tout le monde est intégralement remboursé, automatiquement. Les billets gratuits peuvent en général être annulés jusqu’au début.
+help-refunds-how = Ouvrez votre réservation dans [Mes réservations] et choisissez « Annuler des billets ». Le remboursement est versé sur votre moyen de paiement d’origine, et peut prendre quelques jours.
+help-account = Votre compte
+help-account-words = Vous pouvez acheter sans compte. Avec un compte, toutes vos réservations sont au même endroit. [Supprimez-le] quand vous voulez : votre nom et vos adresses sont retirés. Les factures et les réservations avec un paiement, un remboursement ou un litige en cours les conservent le temps nécessaire. Le nombre de vos billets reste sous un pseudonyme jusqu’à la fin de la vente. Sans compte, vous pouvez effacer vos données sur la page de votre réservation.
+help-account-change = Dans [votre compte], vous pouvez aussi modifier votre nom, votre adresse e-mail et votre mot de passe, et télécharger vos données.
+help-number = Si vous nous contactez, veuillez indiquer cette référence :

@@ -1,0 +1,1 @@
+host-review = Vérifier votre domaine

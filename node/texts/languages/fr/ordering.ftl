@@ -1,0 +1,7 @@
+order-and-pay = Commander avec obligation de paiement · { $amount }
+fees-included = Tous frais compris.
+types-can-differ = Vous pourrez ensuite le modifier pour chaque place.
+venue-on-map = Plan
+printed-table = Table
+printed-chair = Place
+time-at-venue = heure locale

@@ -1,0 +1,9 @@
+email-invitation = Invitation à rejoindre une équipe
+email-invitation-text = { $organization } vous invite à rejoindre son équipe. Ouvrez le lien et connectez-vous, ou créez un compte avec cette adresse e-mail. Le lien ne sert qu’une fois et expire dans une semaine.
+email-invitation-action = Voir l’invitation
+email-invitation-foot = Si vous n’attendiez pas cette invitation, vous pouvez ignorer cet e-mail.
+problem-sales-suspended = Ces billets ne sont pas en vente pour le moment
+problem-sales-suspended-words = Les billets que vous avez déjà achetés restent valables.
+payment-blocked = L’organisateur ne peut pas accepter de paiements en ligne pour le moment. Les billets gratuits, les virements et le guichet, s’ils sont proposés, ne sont pas concernés.
+problem-last-owner = L’organisation doit avoir un propriétaire
+problem-last-owner-words = Nommez d’abord un autre membre propriétaire.

@@ -1,0 +1,12 @@
+problem-unknown-package = Cette offre n’existe pas
+problem-unknown-package-words = Vérifiez le lien, ou choisissez une autre offre.
+problem-unknown-renewal = Ce lien de renouvellement n’est pas valable
+problem-unknown-renewal-words = Ouvrez le lien complet de l’e-mail, ou contactez le guichet.
+problem-package-incomplete = Cette formule est incomplète
+problem-package-incomplete-words = Il lui faut toutes ses séances, avec le même nombre de billets et les mêmes tarifs pour chacune. Choisissez-les à nouveau.
+problem-package-in-use = Cette formule a déjà été vendue
+problem-package-in-use-words = Vous ne pouvez ni la supprimer, ni changer son type, ni retirer son renouvellement. Pour ne plus la vendre, mettez fin à sa période de vente.
+problem-renewal-closed = Ce renouvellement est clos
+problem-renewal-closed-words = Les places ont déjà été renouvelées ou libérées, ou la date limite est passée.
+problem-no-kept-seats = Aucune place n’est gardée pour cet abonné
+problem-no-kept-seats-words = L’abonnement a pris fin, l’abonné a déjà un billet ou une option pour cette date, ou les places sont prises. Actualisez la liste.

@@ -1,0 +1,12 @@
+payment-failure-declined = La carte a été refusée. Vérifiez ses données et le solde disponible, contactez votre banque, ou payez autrement.
+payment-failure-expired = La carte a expiré. Vérifiez sa date d’expiration, ou utilisez une autre carte.
+payment-failure-security-code = Le cryptogramme de la carte est incorrect. Vérifiez-le et réessayez.
+payment-failure-card-details = Le numéro de carte ou la date d’expiration est incorrect. Vérifiez-les et réessayez.
+payment-failure-billing-address = L’adresse de facturation ou le code postal ne correspond pas à la carte. Vérifiez et réessayez.
+payment-failure-funds = Le solde disponible ne couvre pas ce paiement. Veuillez payer autrement.
+payment-failure-authentication = Votre banque n’a pas pu confirmer que ce paiement vient de vous. Réessayez en terminant sa vérification de sécurité, ou payez autrement.
+payment-failure-provider = Votre banque ou votre service de paiement a refusé le paiement. Veuillez payer autrement.
+payment-failure-abandoned = Le paiement a été annulé ou n’a pas été terminé à temps.
+payment-failure-method = Ce moyen de paiement ne peut pas être utilisé ici. Veuillez payer autrement.
+payment-failure-temporary = Le prestataire de paiement a rencontré un problème technique. Veuillez réessayer.
+payment-failure-other = Le paiement n’a pas pu être traité. Réessayez ou payez autrement. Si l’échec persiste, contactez-nous.

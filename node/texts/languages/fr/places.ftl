@@ -1,0 +1,12 @@
+search-filters = Filtres
+search-words = Vous cherchez
+search-radius = Dans un rayon de
+any-distance = Toute distance
+search-elsewhere = Ou vouliez-vous dire :
+search-approximate = Nous avons situé ce code postal d’après ses premiers caractères : les distances sont approximatives.
+search-nothing-near = Rien à proximité
+search-nearest = Le résultat le plus proche est à { $distance } : { $place }.
+search-farther = Chercher plus loin
+unknown-place = Nous ne connaissons pas ce lieu. Essayez une ville voisine, ou ajoutez le pays : « 75001 France ».
+places-source = Données géographiques adaptées de [GeoNames],
+places-licence = sous licence [CC BY 4.0].

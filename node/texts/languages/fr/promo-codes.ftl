@@ -1,0 +1,12 @@
+problem-promo-code-invalid = Ce code n’est pas valable
+problem-promo-code-invalid-words = Vérifiez l’orthographe. Le code a peut-être expiré, ou vaut pour un autre événement.
+problem-promo-code-used-up = Ce code ne couvre pas autant de billets
+problem-promo-code-used-up-words = Il est épuisé, ou presque. Choisissez moins de billets, ou continuez sans le code.
+problem-promo-code-currency = Ce code vaut pour une autre devise
+problem-promo-code-currency-words = Il ne peut pas être utilisé pour cette séance.
+problem-promo-code-not-applicable = Ce code ne s’applique pas à ces billets
+problem-promo-code-not-applicable-words = Il n’est valable que pour certains tarifs.
+problem-promo-code-required = Ces billets nécessitent leur code
+problem-promo-code-required-words = Gardez le code, ou choisissez d’autres billets.
+problem-promo-code-guesses = Trop de codes erronés
+problem-promo-code-guesses-words = Réessayez dans dix minutes, ou continuez sans code.

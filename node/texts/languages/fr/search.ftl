@@ -1,0 +1,71 @@
+search-found = { $count ->
+    [one] { $count } résultat pour « { $words } »
+   *[other] { $count } résultats pour « { $words } »
+}
+search-found-nothing = Aucun résultat pour « { $words } »
+find-something = Trouvez une sortie
+narrow-results = Affiner les résultats
+price-up-to = Prix maximal
+any-price = Indifférent
+order-of-results = Trier par
+sort-relevance = Pertinence
+sort-date = Date la plus proche
+sort-distance = Proximité
+sort-price = Prix croissant
+sort-rating = Meilleure note
+with-free-places = Masquer les séances complètes
+apply = Appliquer
+search-understood = Compris :
+search-did-you-mean = Vouliez-vous dire [{ $words }] ?
+no-such-zip = Le code postal { $zip } n’existe pas. Codes proches :
+no-results-hint = Essayez avec moins de mots, un autre jour ou une zone plus large. Les filtres permettent de choisir le lieu et la date.
+search-instead-there = Rien ne correspond à « { $words } » près de { $place }. Voici ce qui y est proposé d’autre.
+search-instead-near-you = Rien ne correspond à « { $words } » près de chez vous. Voici ce qui est proposé d’autre.
+search-instead-then = Rien ne correspond à « { $words } » à ce moment-là. Voici ce qui est alors proposé d’autre.
+search-instead-for-audience = Rien ne correspond à « { $words } » pour ce public. Ces événements remplissent vos autres critères.
+search-dropped-words = Rien ne correspond à tous vos mots. Ces résultats correspondent à certains d’entre eux.
+search-dropped-conditions = Rien ne correspond à ce lieu, cet horaire ou ce prix. Ces résultats contiennent seulement vos mots.
+search-location-unknown = Nous ne connaissons pas votre localité : ces résultats viennent donc de partout.
+search-where-are-you = Où êtes-vous ?
+no-upcoming-dates = Aucune date à venir
+see-whats-on = Voir le programme
+more-results = Plus de résultats
+sold-out = Complet
+places-left = { $count ->
+    [one] { $count } disponible
+   *[other] { $count } disponibles
+}
+within = { $place }, dans un rayon de { $distance }
+near-you = près de chez vous
+day-to-day = du { $from } au { $to }
+free-of-charge = gratuit
+up-to-price = jusqu’à { $price }
+search-not-sold-out = non complet
+search-time = Heure de début
+search-time-any = Toute heure
+search-time-between = de { $from } à { $to }
+search-time-from = à partir de { $from }
+search-time-until = jusqu’à { $to }
+search-audience = Public
+search-audience-any = Tout le monde
+search-for-children = pour enfants
+search-for-all-ages = tout public
+search-for-age = pour { $age } ans
+search-for-adults = pour adultes
+search-for-adults-only = adultes uniquement
+search-rated = dès { $age } ans
+search-rated-pg = accord parental
+kinds-concert = Concerts
+kinds-movie = Films
+kinds-theatre = Théâtre
+kinds-musical = Comédies musicales
+kinds-opera = Opéra
+kinds-dance = Danse
+kinds-sport = Sport
+kinds-comedy = Humour
+kinds-family = Famille
+kinds-festival = Festivals
+kinds-talk = Conférences
+kinds-other = Autres événements
+kinds-venue = Lieux
+kinds-person = Artistes

@@ -1,0 +1,15 @@
+main-menu = Menu
+price-legend = Prix
+basket-sold-out = Aucun billet n’est disponible pour le moment. Les places libérées apparaissent sur le plan.
+quantity-of = Quantité : { $kind }, { $area }
+tickets-unavailable = Aucun billet n’est disponible pour le moment.
+tickets-check-again = Vérifier à nouveau
+tickets-total-later = Indiqué à la commande
+tickets-discounts-later = Les réductions s’appliquent lors de la commande.
+tickets-limit = Jusqu’à { $tickets } par commande.
+only-wheelchair-spaces-words = Si l’un de vous est en fauteuil roulant, vous pouvez encore choisir un emplacement sur le plan.
+companion-question = Prendre une place d’accompagnateur sans place pour fauteuil roulant ?
+companion-question-words = Les places d’accompagnateur sont destinées aux personnes qui viennent avec quelqu’un en fauteuil roulant. Prenez-en une si cette personne a un billet, ou si vous choisissez aussi la place pour fauteuil roulant.
+companion-confirm = Oui, j’accompagne une personne en fauteuil roulant
+companion-cancel = Choisir une autre place
+tickets-need-more = Besoin de plus de billets ? Inscrivez-vous sur la liste d’attente

@@ -1,0 +1,1 @@
+counter-split = En espèces et par carte au guichet

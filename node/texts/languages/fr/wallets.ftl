@@ -1,0 +1,13 @@
+wallet-apple = Ajouter à Cartes d’Apple
+wallet-google = Ajouter à Google Wallet
+wallet-start = Début
+wallet-next = Prochaine séance
+wallet-venue = Lieu
+wallet-moved = Nouvel horaire : { $time }
+wallet-status = État
+wallet-called-off = Séance annulée
+wallet-void = N’est plus valable
+problem-wallet-failed = Le billet n’a pas pu être ajouté à votre portefeuille numérique
+problem-wallet-failed-words = Réessayez plus tard. Votre billet est valable sans cela, sur sa page ou en PDF.
+problem-wallet-not-offered = Ce portefeuille numérique n’est pas proposé ici
+problem-wallet-not-offered-words = Présentez votre billet sur sa page ou en PDF.

@@ -1,0 +1,10 @@
+aid-captions = Legendas
+aid-audio-description = Audiodescrição
+aid-sign-language = Língua de sinais
+aid-hearing = Aro magnético ou fones
+aid-relaxed = Sessão adaptada
+aid-wheelchair = Espaços para cadeira de rodas
+search-accessibility = Acessibilidade
+search-accessibility-any = Qualquer
+org-accessibility = Acessibilidade
+org-accessibility-hint = Os recursos de acessibilidade desta sessão.

@@ -1,0 +1,13 @@
+counter-cash = Em dinheiro na bilheteria
+counter-card = Com cartão na bilheteria
+counter-invoice = Por fatura ou por um revendedor
+counter-policy = Para devolver ou trocar ingressos, procure a bilheteria.
+counter-refund-after-move = Se não puder ir, devolva os ingressos onde os comprou até { $until } para receber o reembolso integral.
+counter-owed = A retirar na bilheteria
+counter-owed-words = Você tem { $amount } a receber. Retire o valor na bilheteria do local, com o número do pedido em mãos.
+counter-paid-back-words = A bilheteria reembolsou { $amount }.
+counter-cancel-warning = Você retira o reembolso na bilheteria do local. Os ingressos voltam à venda imediatamente, por isso não é possível desfazer.
+counter-refund-warning = Esta foi uma venda no balcão, por isso o reembolso não é automático: ele fica pendente até ser pago em um caixa.
+counter-reference = Caixa/recibo
+counter-no-address = Comprado no balcão sem e-mail, por isso nenhum e-mail é enviado.
+counter-customer = Venda no balcão

@@ -1,0 +1,1 @@
+demo-title = O que experimentar

@@ -1,0 +1,15 @@
+help-lead = Como comprar, cancelar e entrar.
+help-seats = Escolher assentos
+help-seats-live = O mapa é ao vivo: um assento que fica cinza acabou de ser ocupado. Quando você segue para o pagamento, seus assentos ficam reservados por alguns minutos. Você pode pedir mais tempo uma vez. Ao finalizar a compra, pode mudar os tipos de ingresso e digitar um cupom sem perder os assentos.
+help-seats-keys = O mapa funciona com mouse, toque ou teclado; a lista abaixo dele tem os mesmos assentos por setor e fileira. Os espaços para cadeira de rodas são quadrados, com assentos de acompanhante ao lado.
+help-paying = Pagamento
+help-paying-words = Os dados do seu cartão vão apenas para o provedor de pagamento. Seu banco pode pedir que você confirme o pagamento na página dele. Se a reserva expirar enquanto você paga, você recebe os mesmos assentos, caso ainda estejam disponíveis, ou um reembolso integral automático.
+help-paying-methods = A página de pagamento mostra as formas que o vendedor aceita. Se o cartão for recusado, confira os dados, consulte seu banco ou use outra forma.
+help-tickets-words = Seus ingressos estão em [Meus pedidos]. Mostre o QR code na entrada, no celular ou em papel. Você pode dar um ingresso a outra pessoa: envie a ela o link que você recebe. Quando ela aceita, o ingresso ganha um código que só ela vê; até lá, você pode pegá-lo de volta.
+help-refunds = Cancelamento e reembolsos
+help-refunds-words = O prazo de cancelamento e o percentual reembolsado aparecem ao finalizar a compra e não mudam depois. Você pode cancelar alguns ou todos os ingressos e ver o reembolso antes de confirmar. Se uma sessão for cancelada, todos recebem o reembolso integral automaticamente. Ingressos gratuitos geralmente podem ser cancelados até o início.
+help-refunds-how = Abra seu pedido em [Meus pedidos] e escolha “Cancelar ingressos”. O reembolso vai para a forma de pagamento original e pode levar alguns dias.
+help-account = Sua conta
+help-account-words = Você pode comprar sem conta. Com uma, todos os seus pedidos ficam em um só lugar. [Exclua a conta] quando quiser: seu nome e seus endereços são removidos. Faturas e pedidos com pagamento, reembolso ou contestação em aberto os mantêm pelo tempo necessário. A quantidade dos seus ingressos fica sob um pseudônimo até o fim das vendas. Sem conta, você pode apagar seus dados na página do pedido.
+help-account-change = Em [sua conta], você também pode alterar seu nome, e-mail e senha, e baixar seus dados.
+help-number = Se entrar em contato, informe esta referência:

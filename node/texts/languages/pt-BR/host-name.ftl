@@ -1,0 +1,1 @@
+host-review = Revisar seu domínio

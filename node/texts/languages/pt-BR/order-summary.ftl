@@ -1,0 +1,18 @@
+summary-tickets = { $count ->
+    [one] { $count } ingresso
+   *[other] { $count } ingressos
+}
+summary-discount = Desconto
+summary-named-discount = Desconto: { $name }
+summary-donation = Doação: { $name }
+summary-fee = Inclui { $name }
+summary-tax = Inclui { $rate }% de imposto
+purchase-reversal = Pagamento registrado por engano
+purchase-returned = Devolvido ao vendedor
+purchase-online = Online
+purchase-by-transfer = Por transferência bancária
+purchase-at-till = Na bilheteria
+purchase-elsewhere = Na loja de ingressos anterior
+purchase-net-paid = Total pago
+purchase-unpaid = Falta pagar
+purchase-owed = Falta reembolsar

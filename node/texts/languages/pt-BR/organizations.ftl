@@ -1,0 +1,9 @@
+email-invitation = Convite para entrar em uma equipe
+email-invitation-text = { $organization } convida você para a equipe. Abra o link e entre, ou crie uma conta com este e-mail. O link funciona uma vez e expira em uma semana.
+email-invitation-action = Ver convite
+email-invitation-foot = Se você não esperava este convite, ignore este e-mail.
+problem-sales-suspended = Estes ingressos não estão à venda no momento
+problem-sales-suspended-words = Os ingressos que você já comprou continuam válidos.
+payment-blocked = O organizador não pode aceitar pagamentos online no momento. Ingressos gratuitos, transferências bancárias e a bilheteria, quando oferecidos, não são afetados.
+problem-last-owner = A organização precisa de um proprietário
+problem-last-owner-words = Torne outro membro proprietário primeiro.

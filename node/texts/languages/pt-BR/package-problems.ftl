@@ -1,0 +1,12 @@
+problem-unknown-package = Esta oferta não existe
+problem-unknown-package-words = Confira o link ou escolha outra oferta.
+problem-unknown-renewal = Este link de renovação não é válido
+problem-unknown-renewal-words = Abra o link completo do e-mail ou fale com a bilheteria.
+problem-package-incomplete = Este pacote está incompleto
+problem-package-incomplete-words = Ele precisa de todas as suas sessões, com a mesma quantidade e os mesmos tipos de ingresso em cada uma. Escolha-as de novo.
+problem-package-in-use = Este pacote já foi vendido
+problem-package-in-use-words = Não é possível excluí-lo, mudar seu tipo nem remover a renovação. Para parar de vendê-lo, encerre o período de vendas.
+problem-renewal-closed = Esta renovação está encerrada
+problem-renewal-closed-words = Os assentos já foram renovados ou liberados, ou o prazo terminou.
+problem-no-kept-seats = Não há assentos guardados para este assinante
+problem-no-kept-seats-words = A assinatura terminou, o assinante já tem ingresso ou reserva para esta data, ou os assentos estão ocupados. Recarregue a lista.

@@ -1,0 +1,12 @@
+payment-failure-declined = O cartão foi recusado. Confira os dados e o limite disponível, consulte seu banco ou pague de outra forma.
+payment-failure-expired = O cartão está vencido. Confira a validade ou use outro cartão.
+payment-failure-security-code = O código de segurança do cartão está incorreto. Confira e tente novamente.
+payment-failure-card-details = O número ou a validade do cartão está incorreto. Confira e tente novamente.
+payment-failure-billing-address = O endereço de cobrança ou o CEP não corresponde ao cartão. Confira e tente novamente.
+payment-failure-funds = O saldo disponível não cobre este pagamento. Pague de outra forma.
+payment-failure-authentication = Seu banco não conseguiu confirmar que este pagamento é seu. Tente novamente e conclua a verificação de segurança, ou pague de outra forma.
+payment-failure-provider = Seu banco ou serviço de pagamento recusou o pagamento. Pague de outra forma.
+payment-failure-abandoned = O pagamento foi cancelado ou não foi concluído a tempo.
+payment-failure-method = Esta forma de pagamento não pode ser usada aqui. Pague de outra forma.
+payment-failure-temporary = O provedor de pagamento teve um problema técnico. Tente novamente.
+payment-failure-other = Não foi possível processar o pagamento. Tente novamente ou pague de outra forma. Se a falha continuar, fale conosco.

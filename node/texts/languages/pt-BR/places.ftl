@@ -1,0 +1,12 @@
+search-filters = Filtros
+search-words = O que você procura
+search-radius = Em um raio de
+any-distance = Qualquer distância
+search-elsewhere = Ou você quis dizer:
+search-approximate = Localizamos este código postal pelos primeiros caracteres, por isso as distâncias são aproximadas.
+search-nothing-near = Nada por perto
+search-nearest = O resultado mais próximo fica a { $distance }: { $place }.
+search-farther = Procurar mais longe
+unknown-place = Não conhecemos este lugar. Tente uma cidade próxima ou inclua o país: “Recife Brasil”.
+places-source = Dados de localidades adaptados do [GeoNames],
+places-licence = sob a licença [CC BY 4.0].

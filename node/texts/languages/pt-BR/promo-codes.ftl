@@ -1,0 +1,12 @@
+problem-promo-code-invalid = Este código não é válido
+problem-promo-code-invalid-words = Confira a digitação. O código pode ter vencido ou ser de outro evento.
+problem-promo-code-used-up = Este código não cobre tantos ingressos
+problem-promo-code-used-up-words = Ele está esgotado, ou quase. Escolha menos ingressos ou continue sem o código.
+problem-promo-code-currency = Este código é para outra moeda
+problem-promo-code-currency-words = Ele não pode ser usado nesta sessão.
+problem-promo-code-not-applicable = Este código não vale para estes ingressos
+problem-promo-code-not-applicable-words = Ele só vale para certos tipos de ingresso.
+problem-promo-code-required = Estes ingressos exigem o código
+problem-promo-code-required-words = Mantenha o código ou escolha outros ingressos.
+problem-promo-code-guesses = Muitos códigos errados
+problem-promo-code-guesses-words = Tente novamente em dez minutos ou continue sem código.

@@ -1,0 +1,15 @@
+main-menu = Menu
+price-legend = Preços
+basket-sold-out = Não há ingressos disponíveis agora. Os assentos liberados aparecem no mapa.
+quantity-of = Quantidade: { $kind }, { $area }
+tickets-unavailable = Não há ingressos disponíveis agora.
+tickets-check-again = Verificar de novo
+tickets-total-later = Mostrado ao finalizar
+tickets-discounts-later = Os descontos são aplicados ao finalizar a compra.
+tickets-limit = Até { $tickets } por pedido.
+only-wheelchair-spaces-words = Se alguém do grupo usa cadeira de rodas, ainda é possível escolher um espaço no mapa.
+companion-question = Ficar com um assento de acompanhante sem espaço para cadeira de rodas?
+companion-question-words = Os assentos de acompanhante são para quem vem com uma pessoa em cadeira de rodas. Escolha um se essa pessoa tiver ingresso, ou se você também escolher o espaço para cadeira de rodas.
+companion-confirm = Sim, acompanho uma pessoa em cadeira de rodas
+companion-cancel = Escolher outro assento
+tickets-need-more = Precisa de mais ingressos? Entre na lista de espera

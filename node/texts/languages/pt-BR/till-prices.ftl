@@ -1,0 +1,1 @@
+counter-split = Em dinheiro e com cartão na bilheteria

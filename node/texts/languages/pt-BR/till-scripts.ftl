@@ -1,0 +1,3 @@
+till-refund-card = Reembolsar { $amount } no cartão
+till-link = Link de pagamento
+till-open = Abrir o caixa

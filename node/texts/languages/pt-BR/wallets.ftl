@@ -1,0 +1,13 @@
+wallet-apple = Adicionar à Carteira da Apple
+wallet-google = Adicionar à Carteira do Google
+wallet-start = Início
+wallet-next = Próxima sessão
+wallet-venue = Local
+wallet-moved = Novo horário: { $time }
+wallet-status = Situação
+wallet-called-off = Sessão cancelada
+wallet-void = Não é mais válido
+problem-wallet-failed = Não foi possível adicionar o ingresso à sua carteira
+problem-wallet-failed-words = Tente novamente mais tarde. Seu ingresso vale sem isso, na página dele ou em PDF.
+problem-wallet-not-offered = Esta carteira não é oferecida aqui
+problem-wallet-not-offered-words = Mostre seu ingresso na página dele ou em PDF.
