@@ -554,9 +554,16 @@ routes! {
     GET    "/v1/venues/{id}/reports"                              Id       Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => VENUE_REPORTS;
     GET    "/v1/customers"                                        Anywhere Organizer(ViewOrders)       Usual Small Api  4 Report NoStore Export("customers.view") => CUSTOMERS;
     GET    "/v1/consent-withdrawals"                              Anywhere Organizer(ViewOrders)       Usual Small Api  4 Report NoStore Export("customers.view") => CONSENT_WITHDRAWALS;
-    GET    "/v1/bookings/{id}/customer"                           Id       Organizer(ViewOrders)       Usual Small Api  4 Never  NoStore Read("bookings.customer.view") => BOOKING_CUSTOMER;
-    PATCH  "/v1/bookings/{id}/customer"                           Id       Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("bookings.customer.update") needs ServeBuyers => BOOKING_CUSTOMER_PATCH;
-    PATCH  "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("packages.renewals.customer.update") needs ServeBuyers => RENEWAL_CUSTOMER_PATCH;
+    GET    "/v1/bookings/{id}/customer"                           Id       Organizer(ViewOrders)       Usual Small Api  4 Never  NoStore Read("bookings.customer.view") +AllVenues => BOOKING_CUSTOMER;
+    PATCH  "/v1/bookings/{id}/customer"                           Id       Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("bookings.customer.update") +AllVenues needs ServeBuyers => BOOKING_CUSTOMER_PATCH;
+    PATCH  "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("packages.renewals.customer.update") +AllVenues needs ServeBuyers => RENEWAL_CUSTOMER_PATCH;
+    GET    "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(ViewOrders)       Usual Small Api  4 Never  NoStore Read("packages.renewals.customer.view") +AllVenues => RENEWAL_CUSTOMER;
+    POST   "/v1/customers/{id}/merge"                             FullNode Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("customers.merge.create") => CUSTOMER_MERGE;
+    POST   "/v1/customers/{id}/move"                              FullNode Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("customers.move.create") => CUSTOMER_MOVE;
+    GET    "/v1/customers/{id}/erasure"                           FullNode Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Read("customers.erasure.view") => CUSTOMER_ERASURE;
+    POST   "/v1/customers/{id}/erasure"                           FullNode Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("customers.erasure.create") => CUSTOMER_ERASURE_POST;
+    GET    "/v1/customers/{id}/export"                            FullNode Organizer(ViewOrders)       Usual Small Api  4 Never  NoStore Export("customers.data.export") => CUSTOMER_EXPORT;
+    POST   "/v1/customer-email-confirmations"                     FullNode Anyone                      Usual Small Api  1 Never  NoStore Off    => CUSTOMER_EMAIL_CONFIRMATIONS;
     POST   "/v1/bookings/{id}/consent-withdrawal"                 Id       Holder(EditOrders)          Usual Small Api  1 Never  NoStore Change("bookings.consent-withdrawal.create") needs ServeBuyers => BOOKING_CONSENT_WITHDRAWAL;
     GET    "/v1/tickets/keys"                                     Anywhere Anyone                      Usual Small Api  1 Never  Shared  Off    +ETag => TICKET_KEYS;
     GET    "/v1/tickets/{id}"                                     Id       Holder(ViewOrders)          Usual Small Api  1 Never  NoStore Read("tickets.view") => TICKET;
@@ -841,10 +848,19 @@ routes! {
     GET    "/organizer/customers.xlsx"                            Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") +Xlsx => ORGANIZER_CUSTOMERS_XLSX;
     GET    "/organizer/customers/withdrawals.csv"                 Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") => ORGANIZER_WITHDRAWALS_CSV;
     GET    "/organizer/customers/withdrawals.xlsx"                Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") +Xlsx => ORGANIZER_WITHDRAWALS_XLSX;
-    GET    "/organizer/orders/{id}/customer"                      Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Read("bookings.customer.view") => ORGANIZER_CUSTOMER;
-    POST   "/organizer/orders/{id}/customer"                      Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("bookings.customer.submit") needs ServeBuyers => ORGANIZER_CUSTOMER_POST;
-    GET    "/organizer/packages/{id}/renewals/{renewal}/customer" Id       Organizer(ViewOrders)       Usual Small Page 4 Never  NoStore Read("packages.renewals.customer.view") => ORGANIZER_RENEWAL_CUSTOMER;
-    POST   "/organizer/packages/{id}/renewals/{renewal}/customer" Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("packages.renewals.customer.submit") needs ServeBuyers => ORGANIZER_RENEWAL_CUSTOMER_POST;
+    GET    "/organizer/orders/{id}/customer"                      Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Read("bookings.customer.view") +AllVenues => ORGANIZER_CUSTOMER;
+    POST   "/organizer/orders/{id}/customer"                      Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("bookings.customer.submit") +AllVenues needs ServeBuyers => ORGANIZER_CUSTOMER_POST;
+    GET    "/organizer/packages/{id}/renewals/{renewal}/customer" Id       Organizer(ViewOrders)       Usual Small Page 4 Never  NoStore Read("packages.renewals.customer.view") +AllVenues => ORGANIZER_RENEWAL_CUSTOMER;
+    POST   "/organizer/packages/{id}/renewals/{renewal}/customer" Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("packages.renewals.customer.submit") +AllVenues needs ServeBuyers => ORGANIZER_RENEWAL_CUSTOMER_POST;
+    GET    "/organizer/customers/{id}/email"                      FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Read("customers.email.view") => ORGANIZER_CUSTOMER_EMAIL;
+    POST   "/organizer/customers/{id}/email"                      FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("customers.email.submit") needs ServeBuyers => ORGANIZER_CUSTOMER_EMAIL_POST;
+    GET    "/organizer/customers/{id}/merge"                      FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Read("customers.merge.view") => ORGANIZER_CUSTOMER_MERGE;
+    POST   "/organizer/customers/{id}/merge"                      FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("customers.merge.submit") => ORGANIZER_CUSTOMER_MERGE_POST;
+    GET    "/organizer/customers/{id}/move"                       FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Read("customers.move.view") => ORGANIZER_CUSTOMER_MOVE;
+    POST   "/organizer/customers/{id}/move"                       FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("customers.move.submit") => ORGANIZER_CUSTOMER_MOVE_POST;
+    GET    "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Read("customers.erasure.view") => ORGANIZER_CUSTOMER_ERASURE;
+    POST   "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("customers.erasure.submit") => ORGANIZER_CUSTOMER_ERASURE_POST;
+    GET    "/organizer/customers/{id}/export"                     FullNode Organizer(ViewOrders)       Usual Small Page 4 Never  NoStore Export("customers.data.export") => ORGANIZER_CUSTOMER_EXPORT;
     POST   "/organizer/orders/{id}/consent-withdrawal"            Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.consent-withdrawal.submit") needs ServeBuyers => ORGANIZER_CONSENT_WITHDRAWAL;
 
     // Personal pages.
@@ -890,6 +906,8 @@ routes! {
     POST   "/tickets/{id}/call-back"                              Id       Holder                      Usual Small Page 1 Never  NoStore Change("tickets.call-back.submit") +SellerHost => PAGE_TICKET_CALL_BACK;
     GET    "/tickets/{id}/erasure"                                Id       Holder                      Usual Small Page 1 Never  NoStore Read("tickets.erasure.view") +SellerHost => PAGE_TICKET_ERASURE;
     POST   "/tickets/{id}/erasure"                                Id       Holder                      Usual Small Page 1 Never  NoStore Change("tickets.erasure.submit") +SellerHost => PAGE_TICKET_ERASURE_POST;
+    GET    "/confirm-email/{token}"                               FullNode Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_CONFIRM_EMAIL;
+    POST   "/confirm-email/{token}"                               FullNode Anyone                      Usual Small Page 1 Never  NoStore Off    => PAGE_CONFIRM_EMAIL_POST;
     GET    "/sign-in"                                             Anywhere Anyone                      Usual Small Page 1 Never  Browser Off    +Indexed +SellerHost => PAGE_SIGN_IN;
     POST   "/sign-in"                                             Email    Anyone                      Guess Small Page 1 Never  NoStore Off    => PAGE_SIGN_IN_POST;
     POST   "/sign-in/code"                                        AccountLink Anyone                   Usual Small Page 1 Never  NoStore Off    => PAGE_SIGN_IN_CODE;

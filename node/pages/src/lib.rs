@@ -156,6 +156,8 @@ fn page_router(app: &App) -> Router<App> {
         .route(&routes::PAGE_EXCHANGE_POST, selling::exchange::start_exchange)
         .route(&routes::PAGE_BOOKING_ERASURE, selling::erasure::review_booking_erasure)
         .route(&routes::PAGE_BOOKING_ERASURE_POST, selling::erasure::erase_booking)
+        .route(&routes::PAGE_CONFIRM_EMAIL, selling::email_confirmation::show_code_form)
+        .route(&routes::PAGE_CONFIRM_EMAIL_POST, selling::email_confirmation::submit_code)
         .route(&routes::PAGE_ATTENDEES, selling::attendees::show_names_form)
         .route(&routes::PAGE_ATTENDEES_POST, selling::attendees::submit_names)
         .route(&routes::PAGE_DOCUMENTS_POST, selling::documents::request_document)

@@ -42,6 +42,9 @@ const COMP_ORDERS_PER_ACCOUNT: u32 = 500;
 /// The payment links that a venue can send, and a mailbox can receive, per day.
 const PAYMENT_LINKS_PER_VENUE: u32 = 1_000;
 const PAYMENT_LINKS_PER_RECIPIENT: u32 = 20;
+/// The links to confirm a customer's e-mail address that a seller can send, and a mailbox can receive, per day.
+const CUSTOMER_EMAILS_PER_SELLER: u32 = 1_000;
+const CUSTOMER_EMAILS_PER_RECIPIENT: u32 = 10;
 /// Maximum number of imported orders that one organization may e-mail per day.
 pub(crate) const IMPORT_EMAILS_PER_SELLER: u32 = 10_000;
 /// Maximum number of e-mails about its imported orders that one organization may send to one mailbox per day.
@@ -268,6 +271,25 @@ impl<'a> Quotas<'a> {
         let kind = QuotaKind::TicketEmails;
         all.add(kind, "payment_links_per_venue", &venue.to_be_bytes(), 1, PAYMENT_LINKS_PER_VENUE);
         all.add(kind, "payment_links_per_recipient", mailbox(to).as_bytes(), 1, PAYMENT_LINKS_PER_RECIPIENT);
+        all
+    }
+
+    /// Returns the quotas for asking `to` to confirm that it is a customer's e-mail address.
+    pub(crate) fn for_customer_email(
+        node: &'a dyn NodeServices,
+        seller: OrganizationId,
+        to: &EmailAddress,
+    ) -> Self {
+        let mut all = Self::none(node);
+        let kind = QuotaKind::TicketEmails;
+        all.add(kind, "customer_emails_per_seller", &seller.0.to_be_bytes(), 1, CUSTOMER_EMAILS_PER_SELLER);
+        all.add(
+            kind,
+            "customer_emails_per_recipient",
+            mailbox(to).as_bytes(),
+            1,
+            CUSTOMER_EMAILS_PER_RECIPIENT,
+        );
         all
     }
 

@@ -18,6 +18,7 @@ pub mod campaigns;
 pub mod card_sales;
 pub mod cards;
 pub mod contacts;
+pub mod customer_lookup;
 pub mod customers;
 pub mod dashboard;
 pub mod debts;

@@ -113,6 +113,9 @@ pub enum RouteFlag {
     VenueImages,
     /// The API route has a dry run, so the audit log records only the requests that propose a command.
     DryRun,
+    /// The handler reads the seller's other venues, which a confined box office may not. A full node therefore handles
+    /// the request for a box office's venue, unless that box office has received it while offline.
+    AllVenues,
 }
 
 impl Caching {

@@ -1,4 +1,4 @@
-//! A customer's phone number, postal address and staff note.
+//! Reading and correcting one customer's name, e-mail address and contact details.
 
 use axum::extract::Path;
 use marquee_ledger::OrderId;
@@ -6,11 +6,13 @@ use marquee_ledger::contact::{ContactDetails, ContactInput};
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_services::RequestContext;
 use marquee_services::selling::contacts::{self, CustomerProfile};
+use marquee_services::selling::customer_actions::{self, CustomerEdit, NewEmail};
 use marquee_state::organizations::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::extract::{Id, Json};
+use crate::api::timestamps::format_timestamp;
+use crate::extract::{Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
@@ -21,6 +23,9 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::BOOKING_CUSTOMER, routes!(read_customer))
         .api_route(&routes::BOOKING_CUSTOMER_PATCH, routes!(correct_customer))
         .api_route(&routes::RENEWAL_CUSTOMER_PATCH, routes!(correct_subscriber))
+        .api_route(&routes::RENEWAL_CUSTOMER, routes!(read_subscriber))
+        .merge(super::customer_actions::router(app))
+        .merge(super::customer_export::router(app))
 }
 
 /// Contact details to store. An omitted field keeps the known value, and an empty one clears it.
@@ -32,6 +37,29 @@ pub(crate) struct ContactDetailsForm {
     /// The postal address, which may have several lines.
     address: Option<String>,
     /// A note for staff.
+    note: Option<String>,
+}
+
+/// Corrections to a customer. An omitted field keeps the known value.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CustomerCorrectionForm {
+    /// The corrected name. It replaces the old one in the customer's bookings, renewals and reservations at once.
+    name: Option<String>,
+    /// A new e-mail address. It stays pending until its owner opens an e-mailed link and enters `pending_email.code`.
+    email: Option<String>,
+    /// The bookings that get `email`, each with the rest of its purchase. Defaults to the customer's purchases that have
+    /// their name and no account, up to the newest 100 at each venue.
+    #[schema(value_type = Option<Vec<String>>)]
+    bookings: Option<Vec<OrderId>>,
+    /// Whether to delete the pending e-mail address.
+    #[serde(default)]
+    cancel_pending_email: bool,
+    /// A phone number in any notation. An empty text clears it.
+    phone: Option<String>,
+    /// The postal address, which may have several lines. An empty text clears it.
+    address: Option<String>,
+    /// A note for staff. An empty text clears it.
     note: Option<String>,
 }
 
@@ -57,6 +85,26 @@ struct CustomerContact {
     contact: ContactBody,
     /// Whether newer details may be missing, because a venue could not be reached or is still being indexed.
     incomplete: bool,
+    /// The customer's name. It differs from `name` if another person has paid, or has used the same e-mail address.
+    customer_name: String,
+    /// The customer's current e-mail address; may be empty.
+    customer_email: String,
+    /// Earlier e-mail addresses that bookings still have, and those of merged customers.
+    other_emails: Vec<String>,
+    pending_email: Option<PendingCustomerEmail>,
+}
+
+/// An e-mail address that receives nothing but its confirmation link.
+#[derive(Debug, Serialize, ToSchema)]
+struct PendingCustomerEmail {
+    /// The new e-mail address.
+    email: String,
+    /// The code to give to the customer, by any means except e-mail to that address. Null unless the caller may edit orders.
+    code: Option<String>,
+    /// The time at which the link and the code expire.
+    expires_at: String,
+    /// The number of codes that the customer can still try.
+    attempts_left: u8,
 }
 
 impl ContactDetailsForm {
@@ -71,21 +119,30 @@ impl From<ContactDetails> for ContactBody {
     }
 }
 
-impl From<CustomerProfile> for CustomerContact {
-    fn from(customer: CustomerProfile) -> Self {
+impl CustomerContact {
+    fn new(customer: CustomerProfile, now_ms: u64) -> Self {
+        let pending_email = customer.pending_email(now_ms).map(|pending| PendingCustomerEmail {
+            email: pending.request.email.clone(),
+            code: customer.grant.has(Permission::EditOrders).then(|| pending.request.code.clone()),
+            expires_at: format_timestamp(pending.expires_at_ms),
+            attempts_left: pending.attempts_left,
+        });
         Self {
             contact: customer.records.contact().into(),
             incomplete: !customer.gaps.is_empty(),
+            other_emails: customer.other_emails(),
+            pending_email,
             name: customer.buyer.name,
             email: customer.buyer.email,
+            customer_name: customer.name,
+            customer_email: customer.email,
         }
     }
 }
 
 /// Get a booking's customer
 ///
-/// Returns the newest details that staff or an import entered for the buyer's e-mail address. Without an e-mail address,
-/// the details belong to the purchase and its renewal.
+/// Returns the customer that the booking belongs to, with the newest details at all venues that the caller covers.
 #[utoipa::path(
     get, operation_id = "read_customer", path = routes::BOOKING_CUSTOMER.path, tag = "organizing",
     params(("id" = String, Path, description = "The booking's id")),
@@ -95,47 +152,92 @@ async fn read_customer(
     Id(id): Id<OrderId>,
     context: RequestContext,
 ) -> Result<axum::Json<CustomerContact>, Problem> {
-    let customer =
-        contacts::load_customer(&context, CustomerRecord::Order(id), Permission::ViewOrders).await?;
-    Ok(axum::Json(customer.into()))
+    read(&context, CustomerRecord::Order(id)).await
 }
 
-/// Correct a customer's contact details
+/// Get a renewal's customer
 ///
-/// The change applies to all of the customer's bookings and renewals.
+/// This also reaches an imported subscriber, who has no booking yet.
+#[utoipa::path(
+    get, operation_id = "read_subscriber", path = routes::RENEWAL_CUSTOMER.path, tag = "organizing",
+    params(("id" = String, Path, description = "The package"), ("renewal" = String, Path, description = "The renewal")),
+    responses((status = 200, description = "The customer", body = CustomerContact)),
+)]
+async fn read_subscriber(
+    Path((id, renewal)): Path<(String, String)>,
+    context: RequestContext,
+) -> Result<axum::Json<CustomerContact>, Problem> {
+    read(&context, parse_renewal(&id, &renewal)?).await
+}
+
+/// Correct a customer
+///
+/// The change applies to the customer at all venues that the caller covers. Barcodes and links stay valid. To hand a
+/// booking to another person, change the booking instead.
 #[utoipa::path(
     patch, operation_id = "correct_customer", path = routes::BOOKING_CUSTOMER_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The booking's id")),
-    request_body = ContactDetailsForm,
+    request_body = CustomerCorrectionForm,
     responses((status = 200, description = "The customer", body = CustomerContact)),
 )]
 async fn correct_customer(
     Id(id): Id<OrderId>,
     context: RequestContext,
-    Json(form): Json<ContactDetailsForm>,
+    idempotency: IdempotencyKey,
+    Json(form): Json<CustomerCorrectionForm>,
 ) -> Result<axum::Json<CustomerContact>, Problem> {
-    let customer = contacts::correct_contact(&context, CustomerRecord::Order(id), form.to_input()?).await?;
-    Ok(axum::Json(customer.into()))
+    correct(&context, &idempotency, CustomerRecord::Order(id), form).await
 }
 
-/// Correct a subscriber's contact details
+/// Correct a subscriber
 ///
 /// This also reaches an imported subscriber, who has no booking yet.
 #[utoipa::path(
     patch, operation_id = "correct_subscriber", path = routes::RENEWAL_CUSTOMER_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The package"), ("renewal" = String, Path, description = "The renewal")),
-    request_body = ContactDetailsForm,
+    request_body = CustomerCorrectionForm,
     responses((status = 200, description = "The customer", body = CustomerContact)),
 )]
 async fn correct_subscriber(
     Path((id, renewal)): Path<(String, String)>,
     context: RequestContext,
-    Json(form): Json<ContactDetailsForm>,
+    idempotency: IdempotencyKey,
+    Json(form): Json<CustomerCorrectionForm>,
 ) -> Result<axum::Json<CustomerContact>, Problem> {
-    let (Ok(id), Ok(renewal)) = (id.parse(), renewal.parse()) else {
+    correct(&context, &idempotency, parse_renewal(&id, &renewal)?, form).await
+}
+
+fn parse_renewal(package: &str, renewal: &str) -> Result<CustomerRecord, Problem> {
+    let (Ok(package), Ok(renewal)) = (package.parse(), renewal.parse()) else {
         return Err(Problem::not_found("renewal"));
     };
-    let customer =
-        contacts::correct_contact(&context, CustomerRecord::Renewal(id, renewal), form.to_input()?).await?;
-    Ok(axum::Json(customer.into()))
+    Ok(CustomerRecord::Renewal(package, renewal))
+}
+
+async fn read(
+    context: &RequestContext,
+    record: CustomerRecord,
+) -> Result<axum::Json<CustomerContact>, Problem> {
+    let customer = contacts::load_customer(context, record, Permission::ViewOrders).await?;
+    Ok(axum::Json(CustomerContact::new(customer, context.now_ms())))
+}
+
+async fn correct(
+    context: &RequestContext,
+    idempotency: &IdempotencyKey,
+    record: CustomerRecord,
+    form: CustomerCorrectionForm,
+) -> Result<axum::Json<CustomerContact>, Problem> {
+    let CustomerCorrectionForm { name, email, bookings, cancel_pending_email, phone, address, note } = form;
+    if email.is_none() && bookings.is_some() {
+        return Err(Problem::invalid("/email", "is required"));
+    }
+    let mut edit = CustomerEdit::default();
+    edit.name = name;
+    edit.contact = contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref())?;
+    edit.email =
+        email.map(|email| NewEmail::new(email, bookings, idempotency.derive_secret("customer e-mail")));
+    edit.cancels_email = cancel_pending_email;
+    let customer = customer_actions::edit_customer(context, idempotency.key(), record, edit).await?;
+    Ok(axum::Json(CustomerContact::new(customer, context.now_ms())))
 }

@@ -51,7 +51,7 @@ struct DocumentForm {
 /// A receipt, invoice or credit note.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = BillingDocument)]
-struct BillingDocumentBody {
+pub(super) struct BillingDocumentBody {
     /// The number, which no other document has.
     #[schema(example = "7-1-2027-00012")]
     number: String,
@@ -373,7 +373,7 @@ fn render_list(
     Ok(axum::Json(PagedList::new(items, next)))
 }
 
-fn render_document(document: &Document, details: &DocumentDetails) -> BillingDocumentBody {
+pub(super) fn render_document(document: &Document, details: &DocumentDetails) -> BillingDocumentBody {
     let money = |amount| MoneyBody::new(amount, document.currency);
     let taxes = document.tax_totals().into_iter().map(|total| {
         let description = TaxDescription::find(&details.taxes, total.rate).cloned().unwrap_or_default();

@@ -12,6 +12,8 @@ pub mod comparison_job;
 #[doc(hidden)]
 mod compat;
 pub(crate) mod contacts;
+pub mod customer_actions;
+pub mod customer_export;
 pub mod customers;
 pub mod debts;
 pub mod discarded;

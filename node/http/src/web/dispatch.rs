@@ -108,7 +108,11 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
     };
     let asked = routing::RoutingInput { found, headers: &parts.headers, body: &body, app: &front.app };
     let forms = asked.sign_in_email_variants();
-    match asked.partition() {
+    let mut owner = asked.partition();
+    if found.route.has(routing::RouteFlag::AllVenues) {
+        owner = owner.and_then(|venue| avoid_box_office(&front.app, venue));
+    }
+    match owner {
         None => handle_anywhere(front, parts, Body::from(body)).await,
         Some(owner) => {
             if let Some(extract::Caller::Account(signed)) = parts.extensions.get::<extract::Caller>()
@@ -149,6 +153,19 @@ async fn dispatch_in_cluster(front: &GroupServer, servers: &Arc<GroupServers>, r
             response
         }
     }
+}
+
+/// Returns the partition whose leader handles a route with [`AllVenues`](routing::RouteFlag::AllVenues), or `None` for
+/// this node.
+fn avoid_box_office(app: &crate::App, owner: Partition) -> Option<Partition> {
+    let context = app.replica.context();
+    if !app.is_confined_box_office() {
+        return (!app.is_remote_box_office(context.owning_group(owner, app.replica.id()))).then_some(owner);
+    }
+    let view = context.views.current();
+    let directory = view.groups().get(&DIRECTORY_GROUP);
+    let is_online = directory.is_some_and(|group| group.replicas.iter().any(|node| app.is_peer_alive(*node)));
+    Some(if is_online { Partition::Directory } else { owner })
 }
 
 /// Returns the catalog entity that the `Location` of an API response names.

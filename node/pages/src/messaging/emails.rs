@@ -34,6 +34,7 @@ use marquee_state::partition::Partition;
 use marquee_state::support::Author;
 use marquee_texts::Texts;
 
+use crate::messaging::customer_email::compose_email_confirmation;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{EmailDates, format_date, format_item};
 use crate::messaging::embedded_tickets::EmbeddedTicket;
@@ -235,6 +236,9 @@ impl MessageComposer {
                 Some(self.compose_lost_payment(texts, *order, *performance, *paid))
             }
             ExtendedSubject::PayoutConnected(id) => Some(self.compose_payout_confirmation(texts, *id)),
+            ExtendedSubject::CustomerEmailConfirmation(id) => {
+                compose_email_confirmation(&self.0, texts, *id, &draft.to).await?
+            }
             ExtendedSubject::PasswordChanged(_account) => Some(self.compose_password_notice(texts)),
             ExtendedSubject::HostName(id, host, notice) => {
                 Some(self.compose_host_notice(texts, *id, host, *notice))

@@ -1,5 +1,6 @@
 //! The content of e-mails, SMS and push messages, and the pages for choosing which to receive.
 
+mod customer_email;
 mod email_branding;
 pub(crate) mod email_dates;
 pub mod emails;

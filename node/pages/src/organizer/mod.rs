@@ -61,8 +61,8 @@ pub(crate) use self::orders::order_items::has_remaining_dates;
 pub(crate) use self::orders::purchase_rows::PurchaseRow;
 pub(crate) use self::orders::refunds::can_refund;
 use self::orders::{
-    answers, attendees, change_buyer, customer, customers, exchange, order, order_emails, order_import,
-    order_list, refunds, seat_move, settlement, transfer,
+    answers, attendees, change_buyer, customer, customer_email, customer_erasure, customer_merge, customers,
+    exchange, order, order_emails, order_import, order_list, refunds, seat_move, settlement, transfer,
 };
 pub(crate) use self::overview::lookup_hits::LookupHits;
 use self::overview::{dashboard, search, setup};
@@ -294,6 +294,15 @@ pub(super) fn router(app: &App) -> Routes {
         .route(&routes::ORGANIZER_CUSTOMER_POST, customer::submit_contact)
         .route(&routes::ORGANIZER_RENEWAL_CUSTOMER, customer::show_customer)
         .route(&routes::ORGANIZER_RENEWAL_CUSTOMER_POST, customer::submit_contact)
+        .route(&routes::ORGANIZER_CUSTOMER_EMAIL, customer_email::show_email_form)
+        .route(&routes::ORGANIZER_CUSTOMER_EMAIL_POST, customer_email::submit_email)
+        .route(&routes::ORGANIZER_CUSTOMER_MERGE, customer_merge::show_merge)
+        .route(&routes::ORGANIZER_CUSTOMER_MERGE_POST, customer_merge::submit_merge)
+        .route(&routes::ORGANIZER_CUSTOMER_MOVE, customer_merge::show_merge)
+        .route(&routes::ORGANIZER_CUSTOMER_MOVE_POST, customer_merge::submit_move)
+        .route(&routes::ORGANIZER_CUSTOMER_ERASURE, customer_erasure::review_erasure)
+        .route(&routes::ORGANIZER_CUSTOMER_ERASURE_POST, customer_erasure::erase_customer)
+        .route(&routes::ORGANIZER_CUSTOMER_EXPORT, customer::download_customer)
         .route(&routes::ORGANIZER_CONSENT_WITHDRAWAL, customer::withdraw_consent)
         .route(&routes::SUPPORT_ORDER, order::show_order)
         .route(&routes::SUPPORT_ORDER_BUYER, change_buyer::show_buyer_form)

@@ -25,6 +25,7 @@ pub(crate) mod consent;
 pub(crate) mod documents;
 pub(crate) mod donations;
 pub(crate) mod downloads;
+pub(crate) mod email_confirmation;
 pub(crate) mod erasure;
 pub(crate) mod exchange;
 pub(crate) mod exchange_review;

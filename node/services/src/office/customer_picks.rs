@@ -1,5 +1,6 @@
 //! The known customer that a clerk picks for a sale or reservation. It uses only the venue's ledger, so it works offline.
 
+use marquee_cluster::queries::customer_lookup::FindPersonQuery;
 use marquee_cluster::queries::indexed::Selection;
 use marquee_cluster::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica};
@@ -17,6 +18,7 @@ use super::staff::office_venue;
 use super::{office_level, read_ledger};
 use crate::Problem;
 use crate::selling::contacts::submit_commands;
+use crate::selling::customer_actions::parse_reference;
 
 /// The customer of a sale or reservation, as its command names them.
 #[derive(Debug, Default)]
@@ -152,16 +154,8 @@ impl Picked {
 
 /// The inverse of [`format_pick`]. Only a venue's own box office has customers.
 fn parse_pick(text: &str, office: OfficeId) -> Option<CustomerRef> {
-    let (reference, venue) = if let Ok(id) = text.parse::<CustomerId>() {
-        (CustomerRef::Id(id), id.partition())
-    } else {
-        let record = match text.split_once('.') {
-            Some((package, id)) => CustomerRecord::Renewal(package.parse().ok()?, id.parse().ok()?),
-            None => CustomerRecord::Order(text.parse().ok()?),
-        };
-        (CustomerRef::Record(record), record.partition())
-    };
-    (office == OfficeId::for_venue(venue)).then_some(reference)
+    let reference = parse_reference(text)?;
+    (office == OfficeId::for_venue(FindPersonQuery::of_pick(reference).venue())).then_some(reference)
 }
 
 fn read_picked(

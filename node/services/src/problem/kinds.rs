@@ -167,7 +167,7 @@ kinds! {
     SEATS_IN_USE = 409 "seats-in-use", "The change would remove seats that are in use",
         "Leave these seats unchanged, or first cancel the holds and bookings that use them.";
     CUSTOMER_CONFLICT = 409 "customer-conflict", "These customers or records cannot be combined",
-        "Choose two different customers of one seller at the same venue.";
+        "Choose two different customers. A move stays within a venue, and a merge across venues needs an e-mail address.";
     EMAIL_CHANGE_ENDED = 410 "email-change-ended", "The e-mail address can no longer be confirmed",
         "Ask the seller's staff to enter the e-mail address again.";
     IMPORT_CONFLICT = 409 "import-conflict", "The import can no longer be continued or undone",

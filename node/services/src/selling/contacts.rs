@@ -1,16 +1,18 @@
 //! Reading and correcting a customer's [contact details](marquee_ledger::contact).
 //!
-//! A customer is named by one of their orders or renewals, and the functions run on a replica of its venue.
+//! A customer is named by one of their orders or renewals, and any full node can load them.
 
 use std::collections::BTreeSet;
 
 use futures_util::future::join_all;
 use marquee_cluster::audit_notes;
 use marquee_cluster::queries::contacts::CustomerRecords;
+use marquee_cluster::queries::customer_lookup::{FindPersonQuery, FoundPerson};
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::queries::people::PersonQuery;
 use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
+use marquee_ledger::ExtendedCommand;
 use marquee_ledger::contact::{
     ContactDetails, ContactInput, InvalidContact, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS,
 };
@@ -18,13 +20,11 @@ use marquee_ledger::contact_records::{ContactCorrection, CustomerRecord, MAX_COR
 use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, CustomerOutcome};
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::PackageRefusal;
-use marquee_ledger::{ExtendedCommand, ExtendedOutcome};
 use marquee_state::organizations::{Grant, Permission, Resource};
 use marquee_state::sanitize::normalize_text;
 
+use super::customer_actions::submit;
 use super::packages::authorize_package;
-use super::use_cases::{ActingAs, authorize_order};
-use crate::office::read_ledger;
 use crate::{Problem, RequestContext, kinds};
 
 /// A customer as one member of the seller's staff may see them.
@@ -44,6 +44,16 @@ pub struct CustomerProfile {
     pub name: String,
     /// The customer's current e-mail address. May be empty.
     pub email: String,
+    /// Whether `record` stores the customer's id.
+    pub(super) is_linked: bool,
+}
+
+/// An order or renewal that the caller is authorized for.
+pub(super) struct NamedCustomer {
+    pub(super) grant: Grant,
+    record: CustomerRecord,
+    /// `None` if the record names nobody, or if the renewal does not exist.
+    person: Option<FoundPerson>,
 }
 
 /// Normalizes and validates details that staff have typed.
@@ -71,30 +81,7 @@ pub async fn load_customer(
     record: CustomerRecord,
     permission: Permission,
 ) -> Result<CustomerProfile, Problem> {
-    let replica = context.replica();
-    let (resource, unknown) = if let CustomerRecord::Renewal(package, _id) = record {
-        let seller = authorize_package(context, permission, package).await?.package.seller;
-        (Resource::AnyVenueOf(seller), PackageRefusal::UnknownRenewal.into())
-    } else if let CustomerRecord::Order(id) = record {
-        let (order, _role) = authorize_order(context, id, ActingAs::Seller, &[permission])?;
-        (Resource::sale(&order), Problem::not_found("order"))
-    } else {
-        return Err(Problem::not_found("order"));
-    };
-    let grant = context.authorize(permission, resource)?;
-    let Some(person) = read_ledger(replica, |ledger| ledger.record_person(record))? else {
-        return Err(unknown);
-    };
-    let query = read_ledger(replica, |ledger| PersonQuery::of_record(ledger, &person))?;
-    let others =
-        if query.has_email() { context.selling().customer_selection(&grant).venues } else { Vec::new() };
-    let selection = Selection::new(Some(grant.organization), others.into_iter().chain([record.partition()]));
-    let (records, gaps) = replica.person_records(&selection, query).await;
-    let (name, email) = match records.customer_at(record.partition()) {
-        Some(customer) => (customer.name.clone(), customer.email.clone()),
-        None => (person.buyer.name.clone(), person.buyer.email.clone()),
-    };
-    Ok(CustomerProfile { buyer: person.buyer, grant, records, gaps, record, name, email })
+    NamedCustomer::authorize(context, record, permission).await?.load(context).await
 }
 
 /// Replaces the details that `input` changes at all venues, and returns the customer with them. A venue that does not
@@ -181,6 +168,51 @@ pub fn read_local_contacts(
     Ok((contacts, gaps))
 }
 
+impl NamedCustomer {
+    pub(super) async fn authorize(
+        context: &RequestContext,
+        record: CustomerRecord,
+        permission: Permission,
+    ) -> Result<Self, Problem> {
+        let mut resource = None;
+        if let CustomerRecord::Renewal(package, _id) = record {
+            let seller = authorize_package(context, permission, package).await?.package.seller;
+            resource = Some(Resource::AnyVenueOf(seller));
+        }
+        let lookup = context.replica().find_person(FindPersonQuery::of_record(record)).await?;
+        let sale = lookup.event.map(|event| Resource::Sale { event, venue: record.partition() });
+        // An order of another seller does not exist for the caller.
+        let sale = sale.filter(|sale| context.is_allowed(Permission::ViewOrders, *sale));
+        let grant =
+            context.authorize(permission, resource.or(sale).ok_or_else(|| Problem::not_found("order"))?)?;
+        Ok(Self { grant, record, person: lookup.person })
+    }
+
+    /// The caller must have checked the person's seller and venue against `grant`.
+    pub(super) const fn of_person(grant: Grant, person: FoundPerson) -> Self {
+        Self { grant, record: person.record, person: Some(person) }
+    }
+
+    pub(super) async fn load(self, context: &RequestContext) -> Result<CustomerProfile, Problem> {
+        let Self { grant, record, person } = self;
+        let Some(FoundPerson { query, buyer, is_linked, .. }) = person else {
+            let is_order = record.order().is_some();
+            return Err(if is_order {
+                Problem::not_found("order")
+            } else {
+                PackageRefusal::UnknownRenewal.into()
+            });
+        };
+        let others =
+            if query.has_email() { context.selling().customer_selection(&grant).venues } else { Vec::new() };
+        let selection =
+            Selection::new(Some(grant.organization), others.into_iter().chain([record.partition()]));
+        let Buyer { name, email, .. } = query.buyer().clone();
+        let (records, gaps) = context.replica().person_records(&selection, query).await;
+        Ok(CustomerProfile { buyer, grant, records, gaps, record, name, email, is_linked })
+    }
+}
+
 impl CustomerProfile {
     /// Returns the customer record at the venue of [`record`](Self::record), if one has been created.
     #[must_use]
@@ -233,10 +265,7 @@ pub(crate) async fn submit_commands(
 ) -> Result<Option<CustomerOutcome>, Problem> {
     let mut last = None;
     for command in commands {
-        let outcome =
-            replica.submit_extended(None, ExtendedCommand::Customer(Box::new(command))).await?.result?;
-        let ExtendedOutcome::Customer(outcome) = outcome else { return Err(Problem::unexpected(&outcome)) };
-        last = Some(outcome);
+        last = Some(submit(replica, None, command).await?);
     }
     Ok(last)
 }

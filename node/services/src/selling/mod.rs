@@ -24,6 +24,7 @@ pub mod codes;
 mod comps;
 pub mod consistency_check;
 pub mod contacts;
+pub mod customer_actions;
 mod debts;
 mod decline_limit;
 mod detail_views;

@@ -65,6 +65,8 @@ const SCHEMA_EXCEPTIONS: &[(&str, &str)] = &[
     ("TillQuoteForm/is_exchange", "an exchange needs a sale and a return"),
     ("PublicationForm/at", "must be in the future"),
     ("UndoScanForm/code", "the code must name a ticket"),
+    ("CustomerCorrectionForm/email", "the site must send e-mail"),
+    ("CustomerCorrectionForm/bookings", "they need an e-mail address, and must be the customer's"),
     ("TimesForm", "the dates must exist and be in order"),
     ("RepetitionForm", "the days and times must exist, be in order, and include one of the weekdays"),
     ("RepetitionInterval/first_time", "the times must exist and be in order"),

@@ -8,6 +8,8 @@ use marquee_ledger::office::phone_orders::LINK_MINUTES_MAX;
 use marquee_ledger::pricing::{MAX_RULES, MAX_TEXT_CHARS};
 use marquee_ledger::terms::PRICE_MAX;
 use marquee_ledger::{AllotmentId, HoldId, OfficeId, OrderId, PerformanceId, TicketId};
+use marquee_services::selling::customer_actions::MERGE_FIELDS;
+use marquee_services::selling::use_cases;
 use marquee_state::accounts::passwords::{CHARS_MAX, CHARS_MIN};
 use serde_json::{Value, json};
 
@@ -42,6 +44,16 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
             "ContactDetailsForm",
             json!({"address": optional_text(MAX_ADDRESS_CHARS), "note": optional_text(MAX_NOTE_CHARS)}),
         ),
+        (
+            "CustomerCorrectionForm",
+            json!({"name": non_blank_line(use_cases::NAME_CHARS_MAX), "email": email_constraint(), "bookings": {"items": booking}}),
+        ),
+        ("CustomerCorrectionForm", json!({"phone": optional_line(MAX_PHONE_CHARS)})),
+        (
+            "CustomerCorrectionForm",
+            json!({"address": optional_text(MAX_ADDRESS_CHARS), "note": optional_text(MAX_NOTE_CHARS)}),
+        ),
+        ("CustomerMergeForm", json!({"take": {"items": {"enum": MERGE_FIELDS.map(|field| field.0)}}})),
         ("NoteForm", json!({"note": text_or_none})),
         ("ReservationForm", json!({"name": name, "phone": name_or_none, "until_minutes_before": minutes})),
         ("PaymentLinkForm", json!({"email": email_constraint()})),

@@ -160,6 +160,12 @@ fn path_id_constraint(path: &str) -> Option<Value> {
         "allotments" => prefixed_id(AllotmentId::PREFIX),
         "holds" | "reservations" => prefixed_id(HoldId::PREFIX),
         "bookings" => prefixed_id(OrderId::PREFIX),
+        "customers" => {
+            let [order, package, renewal] =
+                [OrderId::PREFIX, PackageId::PREFIX, marquee_ledger::RenewalId::PREFIX]
+                    .map(|prefix| format!("{prefix}{ID_SUFFIX_PATTERN}"));
+            matching_pattern(&format!("({order}|{package}\\.{renewal})"), "ord_01kc0000000000000000000000")
+        }
         "tickets" => prefixed_id(TicketId::PREFIX),
         "support" => prefixed_id(ConversationId::PREFIX),
         "webhook-endpoints" => matching_pattern("whe_[0-9a-f]{32}", "whe_0197f3a0b2c44d5e8f90a1b2c3d4e5f6"),

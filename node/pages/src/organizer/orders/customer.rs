@@ -2,27 +2,34 @@
 //!
 //! The page is addressed by one of their orders or renewals, which keeps e-mail addresses out of URLs and logs.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use askama::Template;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use axum::response::Response;
-use marquee_cluster::queries::customers::{CustomerOrders, CustomerOrdersQuery};
+use marquee_cluster::queries::customers::{Customer, CustomerCursor};
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::{Id, Pagination, encode_cursor};
+use marquee_http::selling::customer_actions::CustomerReference;
+use marquee_http::selling::customer_export::export_response;
 use marquee_http::selling::pass_wording::pass_key;
 use marquee_http::selling::purchase_details::PurchaseDetails;
 use marquee_http::{App, Problem};
 use marquee_ledger::contact::{ContactDetails, MAX_ADDRESS_CHARS, MAX_NOTE_CHARS, MAX_PHONE_CHARS};
 use marquee_ledger::contact_records::CustomerRecord;
+use marquee_ledger::customers::is_same_text;
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::{Order, OrderId, TicketId};
-use marquee_services::office::read_ledger;
 use marquee_services::selling::contacts::{self, CustomerProfile};
-use marquee_services::selling::use_cases::{self, ActingAs};
+use marquee_services::selling::customer_actions::{
+    self, CustomerEdit, can_manage_customers, format_reference,
+};
+use marquee_services::selling::use_cases::{self, ActingAs, NAME_CHARS_MAX};
 use marquee_state::levels;
 use marquee_state::organizations::Permission;
+use marquee_state::sales_index::views::customers::{CustomerSums, is_purchase};
 use marquee_texts::FormattedTime;
 
 use super::customers::{CustomerRow, last_zone};
@@ -47,11 +54,20 @@ struct CustomerPage {
     trail: Vec<Breadcrumb>,
     name: String,
     email: String,
+    other_emails: Vec<String>,
+    pending: Option<PendingRow>,
+    /// The common start of the paths of the customer's actions.
+    actions: String,
+    can_change_email: bool,
+    /// Whether the caller may download the customer.
+    is_manager: bool,
+    /// Whether the caller may also merge, move and erase.
+    can_manage: bool,
     contact: ContactDetails,
     /// `None` if the caller may not correct the details.
     form: Option<FormView>,
     problem: Option<ProblemView>,
-    /// The totals and the consent, which only a buyer with an e-mail address has.
+    /// The totals and the consent. `None` before the first purchase.
     totals: Option<CustomerRow>,
     /// Time at which the consent was last given or withdrawn.
     consent_at: Option<FormattedTime>,
@@ -62,15 +78,32 @@ struct CustomerPage {
     unsettled: Vec<(OrderId, String)>,
     subscriptions: Vec<PurchaseRow>,
     subscriptions_key: &'static str,
-    /// The link, the package's name and the state of each renewal that was not completed.
-    renewals: Vec<(String, String, &'static str)>,
+    /// The renewals that were not completed.
+    renewals: Vec<RenewalRow>,
     purchases: Vec<HistoryRow>,
     next_href: Option<String>,
     gaps: Gaps,
 }
 
+struct PendingRow {
+    email: String,
+    /// `None` if the caller may not edit orders.
+    code: Option<String>,
+    expires: FormattedTime,
+}
+
+struct RenewalRow {
+    href: String,
+    package: String,
+    state: &'static str,
+    move_href: String,
+}
+
 struct HistoryRow {
     purchase: PurchaseRow,
+    /// Names the buyer if that is not the customer.
+    buyer_note: Option<String>,
+    move_href: String,
     tickets: usize,
     attended: usize,
     /// The total before refunds.
@@ -114,10 +147,15 @@ pub(in crate::organizer) async fn submit_contact(
     posted: PostedForm<FormValues>,
 ) -> Result<Response, Problem> {
     let context = organizer.context();
-    let [phone, address, note] =
-        FIELD_NAMES.map(|name| posted.form.contains(name).then(|| posted.form.get(name)));
+    let field = |name: &str| posted.form.contains(name).then(|| posted.form.get(name));
+    let [phone, address, note] = FIELD_NAMES.map(field);
     let result = match contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref()) {
-        Ok(input) => contacts::correct_contact(&context, path.0, input).await,
+        Ok(contact) => {
+            let mut edit = CustomerEdit::default();
+            edit.name = field("name");
+            edit.contact = contact;
+            customer_actions::edit_customer(&context, None, path.0, edit).await
+        }
         Err(invalid) => Err(invalid),
     };
     let mut form_state = FormState::from_submission(&posted);
@@ -138,6 +176,44 @@ pub(in crate::organizer) async fn withdraw_consent(
     Ok(redirect_to(&format!("/organizer/orders/{id}/customer")))
 }
 
+pub(in crate::organizer) async fn download_customer(
+    organizer: OrganizerContext,
+    path: CustomerReference,
+) -> Result<Response, Problem> {
+    export_response(&organizer.app, &organizer.context(), path.record).await
+}
+
+/// Returns the path of the page of a record's customer.
+pub(super) fn customer_path(record: CustomerRecord) -> String {
+    if let CustomerRecord::Renewal(package, id) = record {
+        format!("/organizer/packages/{package}/renewals/{id}/customer")
+    } else {
+        format!("/organizer/orders/{}/customer", format_reference(record))
+    }
+}
+
+pub(super) fn action_path(record: CustomerRecord, action: &str) -> String {
+    format!("/organizer/customers/{}/{action}", format_reference(record))
+}
+
+pub(super) fn display_name(customer: &CustomerProfile) -> String {
+    if customer.name.is_empty() { customer.email.clone() } else { customer.name.clone() }
+}
+
+pub(super) fn list_trail(localizer: &Localizer) -> Vec<Breadcrumb> {
+    vec![
+        Breadcrumb::dashboard(localizer),
+        Breadcrumb::new("/organizer/customers", localizer.t("customers-title")),
+    ]
+}
+
+/// Returns the breadcrumbs of a page below the customer's.
+pub(super) fn customer_trail(localizer: &Localizer, customer: &CustomerProfile) -> Vec<Breadcrumb> {
+    let mut trail = list_trail(localizer);
+    trail.push(Breadcrumb::new(customer_path(customer.record), display_name(customer)));
+    trail
+}
+
 async fn build_page(
     organizer: &OrganizerContext,
     CustomerPath(record, path): CustomerPath,
@@ -146,18 +222,11 @@ async fn build_page(
 ) -> Result<CustomerPage, Problem> {
     let OrganizerContext { page_context, localizer, .. } = organizer;
     let app = &page_context.app;
-    let CustomerProfile { buyer, grant, records, mut gaps, .. } =
-        contacts::load_customer(&page_context.context(), record, Permission::ViewOrders).await?;
-    let (customer, purchases) = if buyer.email.is_empty() {
-        (None, local_purchases(app, &records.orders)?)
-    } else {
-        let query =
-            CustomerOrdersQuery::purchases(&buyer.email, page.decode_cursor()?, PAGE_SIZE).per_purchase();
-        let (customer, purchases, missing) = app.selling.customer_page(&grant, &buyer.email, query).await;
-        gaps.merge(missing);
-        (Some(customer), purchases)
-    };
-    let rows = PurchaseRow::list(page_context, &purchases.orders, &mut gaps).await?;
+    let customer = contacts::load_customer(&page_context.context(), record, Permission::ViewOrders).await?;
+    let CustomerProfile { grant, records, .. } = &customer;
+    let mut gaps = customer.gaps.clone();
+    let (purchases, next) = purchase_page(&records.history.orders, page.decode_cursor()?);
+    let rows = PurchaseRow::list(page_context, &purchases, &mut gaps).await?;
     let mut subscriptions = PurchaseRow::list(page_context, &records.orders, &mut gaps).await?;
     let unsettled = subscriptions.iter().filter(|row| row.orders.iter().any(Order::has_open_balance));
     let unsettled = unsettled.map(|row| (row.id, format!("{} ({})", row.title, row.number))).collect();
@@ -166,67 +235,100 @@ async fn build_page(
         && subscriptions.iter().flat_map(|row| &row.details).all(PurchaseDetails::is_pass);
 
     let level = app.replica.feature_level();
+    let has_customers = level >= marquee_ledger::levels::CUSTOMERS;
     let can_edit = grant.has(Permission::EditOrders);
-    let marketing = customer.as_ref().and_then(|customer| customer.marketing);
+    let totals = read_totals(organizer, &customer, &mut gaps).await;
     // An incomplete result may lack the order that has the consent.
-    let can_withdraw = (marketing.is_some_and(|choice| choice.is_granted) || !gaps.is_empty())
-        && can_edit
-        && level >= levels::ORGANIZATIONS;
-    let last_purchase = customer.as_ref().and_then(|customer| customer.last_purchase);
-    let order =
-        if let CustomerRecord::Order(id) = record { Some(id) } else { last_purchase.map(|last| last.1) };
+    let can_withdraw =
+        (totals.has_consent() || !gaps.is_empty()) && can_edit && level >= levels::ORGANIZATIONS;
+    let consenting = customer.own_orders().find(|order| is_same_text(&order.buyer.email, &customer.email));
+    let zone = last_zone(organizer, &totals);
     let contact = records.contact();
-    let stored = FormState::from_fields(FormValues::from_pairs(FIELD_NAMES.into_iter().zip(contact.texts())));
-    let renewals = records.renewals.iter().map(|(name, renewal)| {
-        let href =
-            format!("/organizer/packages/{}/renewals?q={}", renewal.package, url_encode(&renewal.buyer.name));
-        (href, name.clone(), status_name(renewal))
-    });
-    let totals = customer.filter(|_customer| order.is_some());
+    let values = FIELD_NAMES.into_iter().zip(contact.texts()).chain([("name", customer.name.as_str())]);
+    let stored = FormState::from_fields(FormValues::from_pairs(values));
     Ok(CustomerPage {
         frame: page_context.layout(NavItem::Organize),
-        trail: vec![
-            Breadcrumb::dashboard(localizer),
-            Breadcrumb::new("/organizer/customers", localizer.t("customers-title")),
-        ],
-        name: if buyer.name.is_empty() { buyer.email.clone() } else { buyer.name },
-        email: buyer.email,
+        trail: list_trail(localizer),
+        name: display_name(&customer),
+        email: customer.email.clone(),
+        other_emails: customer.other_emails(),
+        pending: customer.pending_email(app.now_ms()).map(|pending| PendingRow {
+            email: pending.request.email.clone(),
+            code: can_edit.then(|| pending.request.code.clone()),
+            expires: localizer.format_time(pending.expires_at_ms, &zone),
+        }),
+        actions: action_path(record, ""),
+        can_change_email: can_edit && has_customers && app.settings().cluster.mail.is_enabled(),
+        is_manager: can_manage_customers(grant),
+        can_manage: can_manage_customers(grant) && has_customers,
         form: (can_edit && level >= levels::WHOLE_PURCHASES)
-            .then(|| contact_form(localizer, &path, rejected.unwrap_or(&stored))),
+            .then(|| contact_form(localizer, &path, rejected.unwrap_or(&stored), has_customers)),
         problem: rejected.and_then(FormState::problem_view),
         contact,
-        consent_at: marketing
-            .and_then(|choice| choice.known_at_ms())
-            .zip(totals.as_ref())
-            .map(|(at_ms, customer)| localizer.format_time(at_ms, &last_zone(organizer, customer))),
-        totals: totals.map(|customer| CustomerRow::new(organizer, &customer)),
-        withdraw_href: order
-            .filter(|_id| can_withdraw)
-            .map(|id| format!("/organizer/orders/{id}/consent-withdrawal")),
+        consent_at: (totals.marketing.and_then(|choice| choice.known_at_ms()))
+            .map(|at_ms| localizer.format_time(at_ms, &zone)),
+        totals: totals.last_purchase.map(|_last| CustomerRow::new(organizer, &totals)),
+        withdraw_href: consenting
+            .filter(|order| can_withdraw && !order.buyer.email.is_empty())
+            .map(|order| format!("/organizer/orders/{}/consent-withdrawal", order.id)),
         balances: open_balances(localizer, &records.orders),
         unsettled,
         subscriptions_key: pass_key("customers-subscriptions", has_only_passes),
         subscriptions,
-        renewals: renewals.collect(),
-        purchases: rows
-            .into_iter()
-            .map(|row| HistoryRow::new(localizer, &purchases.used_tickets, row))
-            .collect(),
-        next_href: purchases.next.and_then(encode_cursor).map(|cursor| format!("{path}?cursor={cursor}")),
+        renewals: renewal_rows(&customer),
+        purchases: rows.into_iter().map(|row| HistoryRow::new(localizer, &customer, row)).collect(),
+        next_href: next.and_then(encode_cursor).map(|cursor| format!("{path}?cursor={cursor}")),
         gaps,
     })
 }
 
-/// Lists orders that this replica has, with their used tickets.
-fn local_purchases(app: &App, orders: &[Order]) -> Result<CustomerOrders, Problem> {
-    let mut purchases = CustomerOrders::default();
-    for order in orders {
-        let used = read_ledger(&app.replica, |ledger| ledger.used_tickets(order))?;
-        // An order has at most 200 tickets, so the position fits in a `u8`.
-        purchases.used_tickets.extend(used.into_iter().map(|position| order.id.ticket(position as u8)));
-        purchases.orders.push(order.clone());
+/// Returns the oldest order of each purchase behind `after`, newest first, and the cursor of the next page.
+fn purchase_page(history: &[Order], after: Option<CustomerCursor>) -> (Vec<Order>, Option<CustomerCursor>) {
+    let position = |order: &Order| (order.placed_at_ms, order.id);
+    let purchases = history.iter().filter(|order| is_purchase(order, u64::MAX));
+    // The history is sorted newest first, so an older order replaces a newer one.
+    let oldest: BTreeMap<OrderId, &Order> = purchases.map(|order| (order.purchase_id(), order)).collect();
+    let mut orders: Vec<&Order> = oldest.into_values().collect();
+    orders.retain(|order| after.is_none_or(|after| position(order) < after));
+    orders.sort_by_key(|order| Reverse(position(order)));
+    let next = (orders.len() > PAGE_SIZE).then(|| position(orders[PAGE_SIZE - 1]));
+    (orders.into_iter().take(PAGE_SIZE).cloned().collect(), next)
+}
+
+/// Sums the customer's own orders. Consent belongs to their e-mail address, whoever has used it.
+async fn read_totals(organizer: &OrganizerContext, customer: &CustomerProfile, gaps: &mut Gaps) -> Customer {
+    let mut totals = Customer::default();
+    if !customer.email.is_empty() {
+        let mut selection = organizer.app.selling.customer_selection(&customer.grant);
+        selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
+        let emails = vec![customer.email.to_lowercase()];
+        let (mut found, missing) = organizer.app.replica.customer_totals(&selection, emails, u64::MAX).await;
+        gaps.merge(missing);
+        totals.marketing = found.pop().and_then(|found| found.marketing);
     }
-    Ok(purchases)
+    let last = customer.own_orders().find(|order| is_purchase(order, u64::MAX));
+    totals.last_purchase = last.map(|order| (order.placed_at_ms, order.id));
+    totals.last_performance = last.map(|order| order.performance);
+    for sums in CustomerSums::of_orders(customer.own_orders()) {
+        totals.orders += u32::try_from(sums.purchases - sums.exchanges).unwrap_or(0);
+        totals.tickets += u32::try_from(sums.tickets).unwrap_or(0);
+        totals.net_spend.push((sums.currency, sums.net_spend));
+    }
+    totals
+}
+
+fn renewal_rows(customer: &CustomerProfile) -> Vec<RenewalRow> {
+    let rows = customer.records.renewals.iter().map(|(name, renewal)| RenewalRow {
+        href: format!(
+            "/organizer/packages/{}/renewals?q={}",
+            renewal.package,
+            url_encode(&renewal.buyer.name)
+        ),
+        package: name.clone(),
+        state: status_name(renewal),
+        move_href: action_path(CustomerRecord::Renewal(renewal.package, renewal.id), "move"),
+    });
+    rows.collect()
 }
 
 fn open_balances(localizer: &Localizer, orders: &[Order]) -> Vec<(String, String)> {
@@ -239,20 +341,31 @@ fn open_balances(localizer: &Localizer, orders: &[Order]) -> Vec<(String, String
     open.map(|((key, currency), sum)| (localizer.t(key), localizer.format_money(sum, currency))).collect()
 }
 
-fn contact_form(localizer: &Localizer, path: &str, form_state: &FormState) -> FormView {
+fn contact_form(localizer: &Localizer, path: &str, form_state: &FormState, has_name: bool) -> FormView {
     let text_area = |name: &str, key: &str| Field::with_kind("textarea", name, localizer.t(key)).full_width();
-    let fields = vec![
+    let mut fields = vec![
         Field::text("phone", localizer.t("contact-phone")).with_max_chars(MAX_PHONE_CHARS),
         text_area("address", "contact-address").with_max_chars(MAX_ADDRESS_CHARS),
         text_area("note", "contact-note")
             .with_max_chars(MAX_NOTE_CHARS)
             .with_hint(localizer.t("contact-note-hint")),
     ];
+    if has_name {
+        fields.insert(0, Field::text("name", localizer.t("name")).required().with_max_chars(NAME_CHARS_MAX));
+    }
     FormView::new(localizer, path.to_owned(), vec![FieldGroup::new(String::new(), fields)], form_state)
 }
 
 impl HistoryRow {
-    fn new(localizer: &Localizer, used_tickets: &[TicketId], purchase: PurchaseRow) -> Self {
+    fn new(localizer: &Localizer, customer: &CustomerProfile, purchase: PurchaseRow) -> Self {
+        let order = purchase.order();
+        let name = &order.buyer.name;
+        let buyer_note = if customer.is_paid_by_other(order.id) {
+            Some(localizer.with("customer-paid-by", "name", &purchase.link_text()))
+        } else {
+            (!name.is_empty() && !is_same_text(name, &customer.name))
+                .then(|| localizer.with("customer-other-name", "name", name))
+        };
         let orders = &purchase.orders;
         let money = |amount: fn(&Order) -> i64| {
             localizer.format_money(orders.iter().map(amount).sum(), orders[0].currency)
@@ -260,7 +373,9 @@ impl HistoryRow {
         let is_own = |ticket: &&TicketId| orders.iter().any(|order| order.id == ticket.order());
         Self {
             tickets: orders.iter().flat_map(Order::valid_tickets).count(),
-            attended: used_tickets.iter().filter(is_own).count(),
+            buyer_note,
+            move_href: action_path(CustomerRecord::Order(order.id), "move"),
+            attended: customer.records.history.used_tickets.iter().filter(is_own).count(),
             total: money(|order| order.total - order.exchanged_amount()),
             refunded: money(Order::refunded_total),
             purchase,

@@ -1,0 +1,76 @@
+### The actions on a customer's page, and the confirmation of a customer's new e-mail address.
+
+customer-actions = Actions
+customer-other-emails = Also known as { $emails }
+customer-other-name = Under the name { $name }
+customer-paid-by = Paid by { $name }
+customer-download = Download data
+customer-email-add = Add e-mail address
+customer-email-change = Change e-mail address
+customer-email-new = New e-mail address
+customer-email-hint = It receives only a link, where the customer enters a code that you give them. Tickets and existing links stay valid.
+customer-email-bookings = Bookings that get the new e-mail address
+customer-email-renewals = Season ticket renewals always get it.
+customer-email-accounts = Bookings made with an account keep the account’s e-mail address. The customer changes it in their account.
+customer-email-send = Send link and show code
+customer-fault-no-mail = This site sends no e-mail, so a new e-mail address cannot be confirmed.
+customer-fault-bookings = Choose only the customer’s own bookings that were made without an account.
+customer-pending = Waiting for confirmation
+customer-pending-until = Valid until
+customer-pending-words = Give this code to the customer in person, by phone or by letter. Never e-mail it to the new address. They enter it on the page that our e-mail links to.
+customer-pending-cancel = Discard this e-mail address
+customer-search = Name, e-mail address or phone number
+customer-search-none = No other customer matches.
+customer-merge = Merge with another customer
+customer-merge-lead = Use this if { $name } is listed twice.
+customer-merge-with = Merge with { $name }
+customer-merge-words = All bookings then belong to one customer, who keeps both e-mail addresses. Other values that you do not choose are deleted. Nothing is sent, and a merge cannot be undone.
+customer-merge-confirm = Merge customers
+customer-move = Move to another customer
+customer-move-lead = Booking { $number } belongs to { $name }.
+customer-move-lead-renewal = This renewal belongs to { $name }.
+customer-move-to = Move to { $name }
+customer-move-words = The rest of the purchase and its season ticket move too. The buyer, tickets and links stay the same, and nothing is sent.
+customer-move-confirm = Move
+customer-separate = Create a separate customer
+customer-separate-words = Is { $name } a different person who only shares the e-mail address?
+customer-erase = Erase customer
+customer-erase-records = Bookings, renewals and reservations
+customer-erase-renewal = The renewal is deleted.
+customer-erase-reservation = The reservation is canceled.
+customer-erase-other-payer = Paid by { $name }, whose data stays.
+customer-upcoming = { $count ->
+    [one] { $count } upcoming ticket
+   *[other] { $count } upcoming tickets
+}
+customer-erase-words = This deletes the details above, and removes the customer’s name, e-mail address and answers from their bookings. Amounts stay in your books. Their account and other sellers’ records are not affected. You cannot undo this.
+customer-erase-tickets = { $count ->
+    [one] { $count } upcoming ticket stays valid, but you can no longer find it by name or notify the customer.
+   *[other] { $count } upcoming tickets stay valid, but you can no longer find them by name or notify the customer.
+}
+customer-erase-seats = { $count ->
+    [one] { $count } seat that is kept for a renewal goes on sale.
+   *[other] { $count } seats that are kept for a renewal go on sale.
+}
+customer-erase-limited = This covers only your venues. To erase the customer everywhere, ask an owner instead.
+customer-retained-contact = A booking with an open payment, refund or dispute keeps its name and e-mail address until that is settled.
+customer-retained-invoice = Issued invoices keep their recipient until their legal retention period ends.
+customer-retained-count = The tickets count toward the ticket limit under a pseudonym until the sale ends.
+customer-erase-confirm = Erase permanently
+customer-erased = Customer erased
+customer-erased-words = The customer’s data was erased. Any data that must be retained for now is erased automatically later.
+confirm-email-title = Confirm your e-mail address
+confirm-email-words = Enter the six-digit code that the staff of { $seller } gave you.
+confirm-email-code = Code
+confirm-email-submit = Confirm
+confirm-email-digits = The code has six digits.
+confirm-email-wrong = { $count ->
+    [one] The code is incorrect. You have { $count } attempt left.
+   *[other] The code is incorrect. You have { $count } attempts left.
+}
+confirm-email-done = Your e-mail address is confirmed
+confirm-email-done-words = E-mails about your bookings now go to this address. Your tickets and links stay valid.
+confirm-email-find = Get the links to my bookings
+email-confirm-customer-words = The staff of { $seller } entered this e-mail address for a customer. If that is you, open the link within a week and enter the code that they gave you.
+email-confirm-customer-action = Enter the code
+email-confirm-customer-foot = If you did not expect this e-mail, ignore it. Without the code, this e-mail address is not used.
