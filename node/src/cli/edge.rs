@@ -43,7 +43,7 @@ pub(super) fn run(arguments: EdgeArgs) -> Result<ExitCode, CliError> {
         return Err(CliError::usage(words.to_owned()));
     }
     logging::start(&settings.logging)?;
-    super::languages::install(&extended)?;
+    super::languages::install(extended.languages.as_deref())?;
     let from_environment = || SecretSource::Env(CREDENTIAL_VARIABLE.to_owned());
     let source = arguments.credential_file.map_or_else(from_environment, SecretSource::File);
     let secret = source.read().map_err(|error| CliError::usage(format_error_chain(&error)))?;

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use marquee_config::ExtendedSettings;
 use marquee_ledger::plural::counted;
 use marquee_texts::{LanguageReport, Locale, built_in_source, check_languages, install_languages};
 use serde_json::json;
@@ -60,8 +59,8 @@ pub(super) fn run(command: LanguagesCommand) -> Result<ExitCode, CliError> {
 }
 
 /// Puts `node.languages` into effect. A mistake in a file does not stop the node, because an upgrade can cause one.
-pub(super) fn install(extended: &ExtendedSettings) -> Result<(), CliError> {
-    let Some(directory) = &extended.languages else { return Ok(()) };
+pub(super) fn install(directory: Option<&Path>) -> Result<(), CliError> {
+    let Some(directory) = directory else { return Ok(()) };
     let findings = install_languages(directory).map_err(|error| {
         CliError::usage(format!("node.languages: cannot read {}: {error}", directory.display()))
     })?;

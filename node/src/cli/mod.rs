@@ -341,6 +341,9 @@ struct DemoArguments {
     /// The DNS resolver that checks sellers' host names. With port 0, the demo sends no DNS queries for them.
     #[arg(long, default_value = "127.0.0.1:0", value_name = "ADDRESS")]
     dns_resolver: SocketAddr,
+    /// Try a directory of language files, as with the setting `node.languages`.
+    #[arg(long, requires = "single", value_name = "DIR")]
+    languages: Option<PathBuf>,
     /// Run one step of the setup, as a child of the demo.
     #[arg(long, hide = true)]
     setup_step: Option<demo::SetupStep>,

@@ -34,7 +34,7 @@ pub(super) fn run(config: &Path, check: bool, stop_with_input: bool) -> Result<E
         output::line(&format!("{} is valid", config.display()));
         return Ok(ExitCode::SUCCESS);
     }
-    super::languages::install(&extended)?;
+    super::languages::install(extended.languages.as_deref())?;
     let source = SettingsSource::load(config);
     // There is no source if the configuration is a pipe, which could not be read again after the restart either.
     if let Some(source) = &source

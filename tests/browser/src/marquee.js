@@ -29,13 +29,13 @@ export function binary() {
   return path;
 }
 
-/** Starts a demo node; resolves when it is ready. `empty` leaves its catalog empty, `history` adds past sales, and `cluster` two more nodes and a box office. */
-export async function startMarquee({ empty = false, history = false, cluster = false } = {}) {
+/** Starts a demo node; resolves when it is ready. `empty` leaves its catalog empty, `history` adds past sales, and `cluster` two more nodes and a box office. `languages` is a directory of language files. */
+export async function startMarquee({ empty = false, history = false, cluster = false, languages = "" } = {}) {
   const folder = await mkdtemp(join(tmpdir(), "marquee-browser-"));
   const log = join(LOGS, `${basename(process.argv[1] ?? "node", ".js")}-${process.pid}-${logs.length + 1}.log`);
   mkdirSync(LOGS, { recursive: true });
   logs.push(log);
-  const flags = [!cluster && "--single", empty ? "--empty" : !history && "--no-history"].filter(Boolean);
+  const flags = [!cluster && "--single", empty ? "--empty" : !history && "--no-history", languages && `--languages=${languages}`].filter(Boolean);
   const options = ["demo", ...flags, "--json", "--listen", "127.0.0.1:0", "--data", join(folder, "data")];
   const resolver = await startResolver();
   const child = spawn(binary(), [...options, "--dns-resolver", resolver.address], { stdio: ["ignore", "pipe", "pipe"] });

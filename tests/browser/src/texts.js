@@ -17,6 +17,26 @@ function lines(language) {
   return texts.flatMap((text) => text.split("\n")).flatMap((line) => / = (.+)$/.exec(line)?.[1] ?? []);
 }
 
+/**
+ * Returns the lowercase words of a text, without URLs, e-mail addresses and codes.
+ * @param {string} text
+ * @returns {string[]}
+ */
+export function words(text) {
+  return text.replace(/\S*(:\/\/|@|_|\d)\S*/g, " ").toLowerCase().match(/\p{L}+/gu) ?? [];
+}
+
+/**
+ * Returns the words that a language's messages show.
+ * @param {string} language
+ */
+export function vocabulary(language) {
+  const folder = join(TEXTS, language);
+  const source = readdirSync(folder).map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
+  // Comments, keys, variant names and variables.
+  return new Set(words(source.replace(/^#.*|^[\w-]+ *=|^ +\*?\[[\w-]+\]|\$[\w-]+/gm, " ")));
+}
+
 /** All that a page says: what is seen, what is read out, and what stands in empty fields. */
 export function said(page) {
   return page.evaluate(() => {

@@ -18,6 +18,7 @@ pub(super) fn run(arguments: &DemoArguments) -> Result<ExitCode, CliError> {
     let mut settings = settings()?;
     settings.storage.data_dir.clone_from(&arguments.data);
     logging::start(&settings.logging)?;
+    crate::cli::languages::install(arguments.languages.as_deref())?;
     build_runtime()?.block_on(async {
         let asked = signals::shutdown_signal()?;
         let Listeners { gateway: sandbox, nodes: [listener] } = Listeners::bind(arguments.listen)?;

@@ -149,6 +149,18 @@ impl WalletFixture {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pass_keeps_a_locale_with_a_region() {
+    let providers = MockProviders::start("1h").await;
+    let sale = WalletFixture::open_with(providers.settings()).await;
+    let (pass, _object) =
+        sale.fetch_passes(&providers, &[sale.buyer_headers()[0], ("accept-language", "pt")]).await;
+    assert!(expect_str(&pass["serialNumber"]).ends_with("-pt-BR"), "{pass}");
+    let updated = providers.verify_pass(&MockPhone("a1", sale.show.house.address).fetch_pass(&pass).await);
+    assert_eq!(updated["eventTicket"]["secondaryFields"][0]["label"], "Início");
+    sale.show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn passes_follow_reschedules_through_an_outage_until_cancellation() {
     // The periodic recheck never runs in this test, so only catalog changes trigger updates.
     let providers = MockProviders::start("1h").await;

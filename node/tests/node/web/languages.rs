@@ -2,11 +2,15 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use axum::http::header;
 use http_body_util::Full;
+use marquee_cluster::load::WorkClass;
+use marquee_state::accounts::Role;
+use serde_json::{Value, json};
 
-use crate::fixtures::sales_fixture::SalesFixture;
+use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::fixtures::test_node::{TestNode, TestResponse, build_request};
 use crate::web::pages::{Browser, body_text};
 
@@ -54,7 +58,9 @@ async fn page_uses_the_browsers_first_supported_language() {
     let house = TestNode::start().await;
     for (accepted, tag, heading) in [
         ("de-AT,de;q=0.9,en;q=0.5", "de", "<h1>Programm</h1>"),
-        ("fr,es-MX;q=0.8", "es", "<h1>Cartelera</h1>"),
+        ("it,es-MX;q=0.8", "es", "<h1>Cartelera</h1>"),
+        ("fr-CA,es;q=0.8", "fr", "<h1>Programme</h1>"),
+        ("pt", "pt-BR", "<h1>Programação</h1>"),
         ("ja", "en", "<h1>What’s on</h1>"),
         ("", "en", "<h1>What’s on</h1>"),
     ] {
@@ -212,7 +218,7 @@ fn the_check_names_mistakes_and_reports_coverage() {
     let places: Vec<_> = findings.iter().map(|finding| json!([finding["file"], finding["line"]])).collect();
     assert_eq!(
         (status, json!(places)),
-        (3, json!([["./nl/b.ftl", 1], ["./pt_PT", null], ["./nl/a.ftl", 3]]))
+        (3, json!([["./nl/b.ftl", null], ["./pt_PT", null], ["./nl/a.ftl", 3]]))
     );
     let dutch = report["languages"].as_array().unwrap().last().unwrap();
     assert_eq!(json!(dutch["missing"].as_array().unwrap().len() + 1), report["buyer_messages"]);
@@ -242,7 +248,7 @@ async fn script_texts_are_served_as_a_cacheable_module() {
     assert!(module.header("content-type").starts_with("text/javascript"));
     let texts =
         body_text(&module).strip_prefix("export default ").unwrap().trim_end().strip_suffix(';').unwrap();
-    let texts: serde_json::Value = serde_json::from_str(texts).unwrap();
+    let texts: Value = serde_json::from_str(texts).unwrap();
     assert_eq!(texts["suggestions"], "Vorschläge");
     assert_eq!(texts["ticket-count"][0][1]["one"][1], " Ticket");
     house.close().await;
