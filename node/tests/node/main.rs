@@ -21,6 +21,7 @@ mod openapi_conformance;
 mod organizer;
 mod payments;
 mod purchase_actions;
+mod seller_export;
 mod selling;
 mod wallets;
 mod web;

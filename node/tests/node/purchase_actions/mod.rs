@@ -16,6 +16,7 @@ mod reading;
 mod sales;
 mod season_invoice;
 mod seat_move;
+mod seller_export;
 mod table;
 mod theater;
 mod ticket_policy;
