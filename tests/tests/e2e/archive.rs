@@ -249,8 +249,9 @@ async fn expired_snapshots_and_segments_are_deleted() {
 }
 
 #[tokio::test]
-async fn account_deleted_after_the_restore_point_stays_deleted_and_leaves_the_files() {
+async fn people_erased_after_the_restore_point_stay_erased_and_leave_the_files() {
     const NAME: &str = "Wilhelmina Erasmus";
+    const NOTE: &str = "Prefers the left aisle";
     let folder = create_temp_dir();
     let mut fixture = ArchiveFixture::with_directory(folder.path(), "");
     let venue = fixture.create("first").await;
@@ -262,29 +263,38 @@ async fn account_deleted_after_the_restore_point_stays_deleted_and_leaves_the_fi
     let mut order = order_body(&venue.hold(&buyer, 2).await, "card_ok");
     (order["email"], order["name"]) = (email.into(), NAME.into());
     buyer.post("/v1/bookings", &order).await.expect_status(201);
-    fixture.wait_until_archived(2, &[]).await;
+    let order = order_body(&venue.hold(&guest, 1).await, "card_ok");
+    let order = crate::venue::resource_id(&guest.post("/v1/bookings", &order).await.expect_status(201));
+    let organizer = fixture.sign_in("organizer").await;
+    let customer = format!("/v1/bookings/{order}/customer");
+    organizer.send(Method::PATCH, &customer, &[], Some(&json!({"note": NOTE}))).await.expect_status(200);
+    fixture.wait_until_archived(3, &[]).await;
     let before = jiff::Timestamp::now().to_string();
+    assert_eq!(organizer.post(&format!("/v1/customers/{order}/erasure"), &json!({})).await.status, 204);
     let confirmation = json!({"current_password": password});
     assert_eq!(buyer.send(Method::DELETE, "/v1/accounts/me", &[], Some(&confirmation)).await.status, 204);
     let archive = folder.path().join("archive");
     poll_until("the erasure to be listed", async || objects(&archive, "erasures").pop()).await;
-    fixture.wait_until_archived(2, &["--until", &before]).await;
+    fixture.wait_until_archived(3, &["--until", &before]).await;
+    fixture.wait_for_decision(&before, "deleted account").await;
     node.kill();
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &before]).await, Ok(2));
+    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &before]).await, Ok(3));
 
-    let has_name = |node: &str| {
+    let has_text = |node: &str, text: &str| {
         let files =
             ["log.redb", "state.redb", "state.parity"].map(|file| folder.path().join(node).join(file));
-        files.iter().any(|file| String::from_utf8_lossy(&fs::read(file).unwrap()).contains(NAME))
+        files.iter().any(|file| String::from_utf8_lossy(&fs::read(file).unwrap()).contains(text))
     };
-    assert!(has_name("first"));
+    assert!(has_text("first", NAME) && has_text("first", NOTE));
     fixture.settings.insert_str(0, "erase_within = \"1s\"\n");
     let credentials = json!({"email": email, "password": password});
     for name in ["restored", "first"] {
         let node = fixture.start(name).await;
         let session = Client::new(&fixture.url).post("/v1/sessions", &credentials).await;
         assert_eq!(session.status, 401, "{name}");
-        poll_until("the name to leave the files", async || (!has_name(name)).then_some(())).await;
+        for text in [NAME, NOTE, "Gail Guest"] {
+            poll_until("the text to leave the files", async || (!has_text(name, text)).then_some(())).await;
+        }
         node.kill();
     }
 }

@@ -9,6 +9,7 @@ use marquee_node::accounts::Role;
 use marquee_node::backup;
 use marquee_node::http::routes;
 use marquee_node::node::store_options;
+use marquee_node::replica::Replica;
 use marquee_replication::{Machine, MachineError, TableVisitor};
 use marquee_services::messaging::queueing::queue_messages;
 use marquee_services::selling::retention::{
@@ -59,8 +60,11 @@ impl TableVisitor for RowSearch<'_> {
     }
 }
 
-fn tables_with(show: &SalesFixture, word: &str) -> Vec<String> {
-    let replica = &show.house.app.replica;
+pub(crate) fn tables_with(show: &SalesFixture, word: &str) -> Vec<String> {
+    replica_tables_with(&show.house.app.replica, word)
+}
+
+pub(crate) fn replica_tables_with(replica: &Replica, word: &str) -> Vec<String> {
     let snapshot = replica.snapshot().unwrap();
     let mut search = RowSearch { state: snapshot.parts_journal().0, word, tables: Vec::new() };
     let machine =
@@ -81,7 +85,7 @@ async fn buy(show: &SalesFixture, who: &str, seat: usize, bearer: Option<&str>) 
     show.post("/v1/bookings", &headers, &body).await.json()
 }
 
-async fn wait_until_erased(show: &SalesFixture, people: &[&str]) {
+pub(crate) async fn wait_until_erased(show: &SalesFixture, people: &[&str]) {
     let remaining = || people.iter().flat_map(|who| tables_with(show, who)).collect::<Vec<_>>();
     for _attempt in 0..300 {
         if remaining().is_empty() {

@@ -4,7 +4,7 @@ pub(crate) mod access_matrix;
 mod bounded_deletion;
 mod customers;
 pub(crate) mod email_verification;
-mod erasure;
+pub(crate) mod erasure;
 mod operator_setup;
 pub(crate) mod organization_status;
 pub(crate) mod organizations;

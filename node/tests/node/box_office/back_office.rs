@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::branches::operator_client;
 use super::packages::subscribe;
 use super::{OfficeClient, expect_str};
-use crate::cluster::venue_takeover::BoxOfficeCluster;
+use crate::cluster::venue_takeover::{BOX_OFFICE_NODE, BoxOfficeCluster};
 use crate::fixtures::test_node::{build_request, send};
 use crate::selling::checkout_page::assert_shows;
 use crate::web::pages::{Browser, body_text};
@@ -119,5 +119,25 @@ async fn the_customer_of_a_box_offices_order_includes_the_sellers_other_venues()
     assert_eq!(stored.unwrap().contact.note.text, "");
     let log = audit_log(&host, HOST, "bookings.customer.update").await;
     assert_eq!(log.len(), 2, "{log:?}");
+
+    let on_site = OfficeClient { at: fair.trio.town.address(BOX_OFFICE_NODE), ..host.clone() };
+    let renamed = on_site.send_ok("PATCH", &path, json!({"name": "Gil Guest"})).await;
+    assert_eq!(
+        (&renamed["incomplete"], &host.get(&other_path).await["name"]),
+        (&json!(false), &json!("Gil Guest"))
+    );
+    let [download, erasure] = ["export", "erasure"].map(|action| format!("customers/{elsewhere}/{action}"));
+    assert_eq!(on_site.get(&download).await["bookings"].as_array().unwrap().len(), 2);
+    fair.trio.town.stop(BOX_OFFICE_NODE).await;
+    host.send("POST", &erasure, json!({})).await.assert_problem(503, "result-incomplete");
+    assert_eq!(host.get(&other_path).await["name"], "Gil Guest");
+    fair.trio.town.start(BOX_OFFICE_NODE).await;
+    host.poll_until(&other_path, "/incomplete", json!(false)).await;
+    host.post(&format!("customers/{at_box_office}/erasure"), json!({})).await;
+    for path in [path, other_path] {
+        host.send("GET", &path, Value::Null).await.assert_problem(404, "unknown-order");
+    }
+    let log = audit_log(&host, HOST, "customers.erasure.create").await;
+    assert_eq!(log[3..], ["customers.data.export", "customers.erasure.create 2 records"]);
     fair.trio.close().await;
 }

@@ -17,7 +17,7 @@ use crate::selling::season_pages::{IMPORTING, SUBSCRIBERS, Season, post};
 use crate::web::pages::body_text;
 
 /// Sells one seat for cash, with further fields of the sale. Returns the booking's id.
-async fn sell(show: &SalesFixture, clerk: &OfficeClient, fields: Value) -> String {
+pub(super) async fn sell(show: &SalesFixture, clerk: &OfficeClient, fields: Value) -> String {
     let mut sale = best_seats_sale(show.performance, 1);
     sale.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
     let trades = till_path(show.performance.office(), "/trades");

@@ -9,6 +9,7 @@ mod baskets;
 mod branches;
 mod contacts;
 pub(crate) mod credentials;
+mod customer_actions;
 mod devices;
 mod door_sync;
 mod doors;

@@ -17,6 +17,7 @@ use marquee_node::replica::Replica;
 use marquee_replication::{GroupId, NodeId};
 use serde_json::{Value, json};
 
+use crate::accounts::erasure::replica_tables_with;
 use crate::cluster::venue_moves::assert_stuck_move_fails_requests;
 use crate::fixtures::sales_fixture;
 use crate::fixtures::test_cluster::with_timeout;
@@ -260,6 +261,7 @@ impl BoxOfficeCluster {
             cancelled: self.buy(BOX_OFFICE_NODE, 3).await,
             unpaid: self.order(BOX_OFFICE_NODE, 11, "card_two_step", "awaiting_payment").await,
         };
+        self.enter_note(BOX_OFFICE_NODE, &late.kept, "offlinemarker").await;
         let cancel = format!("/v1/bookings/{}/cancellation", late.cancelled.id);
         let cancelling = self.send_as_operator(BOX_OFFICE_NODE, "POST", &cancel, &json!({})).await;
         assert_eq!(cancelling.status, 200, "{cancelling:?}");
@@ -275,6 +277,21 @@ impl BoxOfficeCluster {
         let is_known = |app: &App| app.replica.context().home_client.leader_of(GroupId(1)).is_some();
         self.trio.town.wait_until("the directory has a leader", 1, is_known).await;
         late
+    }
+
+    async fn enter_note(&self, node: u64, order: &GuestOrder, note: &str) {
+        let path = format!("/v1/bookings/{}/customer", order.id);
+        let saved = self.send_as_operator(node, "PATCH", &path, &json!({"note": note})).await;
+        assert_eq!(saved.status, 200, "{saved:?}");
+    }
+
+    /// Erases the customer who has `note`.
+    async fn erase_customer(&self, order: &GuestOrder, note: &str) {
+        let path = |action: &str| format!("/v1/customers/{}/{action}", order.id);
+        let data = self.send_as_operator(1, "GET", &path("export"), &Value::Null).await.json();
+        assert_eq!(data["contact"]["note"], note, "{data}");
+        let erased = self.send_as_operator(1, "POST", &path("erasure"), &json!({})).await;
+        assert_eq!(erased.status, 204, "{erased:?}");
     }
 
     /// Makes node 2 take over the venue.
@@ -463,6 +480,7 @@ async fn move_to_a_box_office_waits_for_its_standby_if_it_has_one() {
 
 async fn assert_kept_or_refunded(mut fair: BoxOfficeCluster) {
     let before = fair.buy(1, 0).await;
+    fair.enter_note(1, &before, "earlymarker").await;
     let paying = fair.order(1, 10, "card_two_step", "awaiting_payment").await;
     fair.wait_until_replicated().await;
     let there = fair.promote(&json!({ "accept_loss": true }), "").await;
@@ -480,6 +498,8 @@ async fn assert_kept_or_refunded(mut fair: BoxOfficeCluster) {
     fair.reopen_sales().await;
     // A seat whose sale was never replicated is on sale again.
     let there = fair.buy(1, 1).await;
+    // The box office still has this customer, and must not bring them back.
+    fair.erase_customer(&before, "earlymarker").await;
 
     let told = fair.reconnect_box_office().await;
     let of = find_conflict(&told, &late.contested);
@@ -523,6 +543,17 @@ async fn assert_kept_or_refunded(mut fair: BoxOfficeCluster) {
     let tickets: Vec<_> = audits.iter().map(|(_group, report)| report.tickets_valid).collect();
     assert_eq!(tickets, [0, 4, 0], "only the new owner has tickets");
     fair.wait_findings_cleared(1, &["conflicts", "loss-unknown", "takeover"]).await;
+    fair.erase_customer(&late.kept, "offlinemarker").await;
+    for node in 1..=3 {
+        let is_erased = |app: &App| {
+            let replicas = app.replica.context().replicas();
+            let words = ["earlymarker", "offlinemarker"];
+            replicas
+                .iter()
+                .all(|replica| words.iter().all(|word| replica_tables_with(replica, word).is_empty()))
+        };
+        fair.trio.town.wait_until("no table has an erased customer's note", node, is_erased).await;
+    }
     fair.trio.close().await;
 }
 

@@ -32,7 +32,7 @@ impl ArchiveFixture {
     }
 
     /// Returns the report of a dry run, once it lists the decision `last`.
-    async fn wait_for_decision(&self, point: &str, last: &str) -> Value {
+    pub(super) async fn wait_for_decision(&self, point: &str, last: &str) -> Value {
         let config = self.config("unused");
         let verify = ["backup", "verify", "--config", config.to_str().unwrap(), "--until", point];
         poll_until(last, async || {
