@@ -100,7 +100,7 @@ impl NewEmail {
             return Err(Problem::invalid("/bookings", &detail));
         }
         let known = customer.customer().map_or(&customer.buyer.language, |known| &known.language);
-        let language = if known.is_empty() { context.language.tag() } else { known.as_str() };
+        let language = if known.is_empty() { context.locale().tag() } else { known.as_str() };
         let code = secret_from(&self.seed[16..]).0 % 1_000_000;
         let code = format!("{code:0CODE_DIGITS$}");
         let request = EmailRequest::new(to.to_string(), language.to_owned(), secret_from(&self.seed), code);

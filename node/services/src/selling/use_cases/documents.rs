@@ -37,7 +37,7 @@ pub async fn issue_purchase_documents(context: &RequestContext, id: OrderId) -> 
     let selling = context.selling();
     for (order, _credentials) in readable_orders(context.node(), &viewed, &context.credentials())? {
         if order.can_have_documents() && selling.unconfirmed_documents(order.id)?.is_empty() {
-            selling.request_document(None, &order, String::new(), context.language.tag()).await?;
+            selling.request_document(None, &order, String::new(), context.locale().tag()).await?;
         }
     }
     Ok(())

@@ -1,0 +1,15 @@
+confirm-email-title = Confirmez votre adresse e-mail
+confirm-email-words = Saisissez le code à six chiffres que le personnel de { $seller } vous a communiqué.
+confirm-email-code = Code
+confirm-email-submit = Confirmer
+confirm-email-digits = Le code comporte six chiffres.
+confirm-email-wrong = { $count ->
+    [one] Le code est incorrect. Il vous reste { $count } essai.
+   *[other] Le code est incorrect. Il vous reste { $count } essais.
+}
+confirm-email-done = Votre adresse e-mail est confirmée
+confirm-email-done-words = Les e-mails concernant vos réservations sont désormais envoyés à cette adresse. Vos billets et vos liens restent valables.
+confirm-email-find = Recevoir les liens de mes réservations
+email-confirm-customer-words = Le personnel de { $seller } a saisi cette adresse e-mail pour un client. S’il s’agit de vous, ouvrez le lien dans un délai d’une semaine et saisissez le code qui vous a été communiqué.
+email-confirm-customer-action = Saisir le code
+email-confirm-customer-foot = Si vous n’attendiez pas cet e-mail, ignorez-le. Sans le code, cette adresse e-mail ne sera pas utilisée.
