@@ -33,7 +33,7 @@ use tower::ServiceExt;
 
 use crate::App;
 use crate::problem::CommandDisposition;
-use crate::routing::{self, RoutingInput};
+use crate::routing::{self, RouteFlag, RoutingInput};
 use crate::web::redirect_reads;
 use crate::web::request_pipeline::PeerIp;
 use crate::web::request_secrets::RoutedVenue;
@@ -349,6 +349,8 @@ fn is_venue_elsewhere(replica: &Replica, venue: u32) -> bool {
 fn requested_venue(app: &App, request: &Request, body: &[u8]) -> u32 {
     let found = routing::find_route(request.method(), request.uri().path());
     found
+        // A confined box office sends these requests to the directory's leader, wherever the venue is.
+        .filter(|found| !(found.route.has(RouteFlag::AllVenues) && app.replica.id() == DIRECTORY_GROUP))
         .and_then(|found| RoutingInput { found, headers: request.headers(), body, app }.partition())
         .map_or(0, Partition::venue)
 }

@@ -241,11 +241,7 @@ async fn real_pages_may_submit_all_their_forms() {
         (&guest, held.header("location").to_owned(), &[""][..]),
         (&guest, format!("/performances/{performance}"), &["?code="][..]),
         (&guest, format!("/bookings/{}", order.id), &["", "/question", "/erasure"][..]),
-        (
-            &operator,
-            format!("/organizer/orders/{}", order.id),
-            &["", "/refund", "/buyer", "/answers", "/customer"][..],
-        ),
+        (&operator, format!("/organizer/orders/{}", order.id), &["", "/refund", "/buyer", "/answers"][..]),
         (&operator, editor, &[""][..]),
         (&operator, format!("/support/orders/{}", order.id), &["", "/refund"][..]),
         (&operator, format!("/organizer/venues/{venue}"), &["", "/office", "/documents", "/reports"][..]),
