@@ -13,10 +13,10 @@ import { chooseCard } from "../src/paying.js";
 import { said, vocabulary, words } from "../src/texts.js";
 
 const PHONE = { width: 390, height: 844 };
-/** The organizer's own texts, the brand, and the language menu. */
+/** The texts of the organizer and the operator, the language menu, and the currency. */
 const NAMES = [
   "The Understudy", "The House Company", "Somebody has to go on.", "Main stage", "Side Street", "Playhouse", "Stalls", "Circle",
-  "Front", "Rear", "Stage", "Marquee", "English", "Deutsch",
+  "Front", "Rear", "Stage", "Marquee Demo", "On this machine: nothing is really sold", "Marquee", "English", "Deutsch", "$US", "US$",
 ];
 const OPERATOR_FILES = {
   en: "letter-booked = See you at { $title }\nticket-count = { $count } </script> stubs\n",
@@ -57,7 +57,9 @@ function englishFinder(language) {
   const english = vocabulary("en");
   const own = vocabulary(language);
   return (/** @type {string} */ text) => {
-    const builtIn = NAMES.reduce((rest, name) => rest.replaceAll(name, " ").replaceAll(name.toUpperCase(), " "), text);
+    // The content of a `noscript` element includes its markup.
+    const plain = text.replace(/<[^<>]*>|\s+/g, " ");
+    const builtIn = NAMES.reduce((rest, name) => rest.replaceAll(name, " "), plain);
     return [...new Set(words(builtIn))].filter((word) => word.length > 1 && english.has(word) && !own.has(word));
   };
 }
@@ -183,6 +185,7 @@ for (const [language, total] of /** @type {const} */ ([["fr", /2\s080,00\s\$US/]
 
     for (const [nth, { subject, text, html, attachments }] of (await emailsTo(node.mail, email, 3)).entries()) {
       read(subject, [subject, text, ...attachments.map(({ name }) => name)].join("\n"));
+      assert.doesNotMatch(html, /picture\.png/, "the generated image has English text");
       const reader = await context.newPage();
       await reader.setContent(html);
       assert.equal(await reader.locator("html").getAttribute("lang"), language);
@@ -190,7 +193,7 @@ for (const [language, total] of /** @type {const} */ ([["fr", /2\s080,00\s\$US/]
       faults.push(...(await reader.evaluate(cutOffTexts)).map((label) => `"${subject}" cuts off "${label}"`));
       if (process.env.MARQUEE_PICTURES) await reader.screenshot({ path: `${process.env.MARQUEE_PICTURES}/${language}-email-${nth}.png`, fullPage: true });
     }
-    assert.deepEqual([...faults, ...wrong], []);
+    assert.equal([...faults, ...wrong].join("\n"), "");
 
     await page.getByTestId("languages").getByRole("button").first().evaluate((button) => (button.style.cssText = "width: 1em; min-width: 0; padding: 0; white-space: nowrap"));
     assert.deepEqual(await page.evaluate(cutOffTexts), ["English"], "a label that is cut off is found");

@@ -71,7 +71,7 @@ pub fn format_legal_details(texts: Texts, brand: &Brand) -> String {
 /// Formats the legal seller's name and details on one line.
 #[must_use]
 pub fn format_legal_seller(texts: Texts, seller: &LegalSeller) -> String {
-    let mut parts = vec![format!("{}: {}", texts.t("seller"), seller.name)];
+    let mut parts = vec![texts.with2("labeled-value", "label", texts.t("seller"), "value", &seller.name)];
     parts.extend(seller.street_address.lines().map(str::to_owned));
     if !seller.tax_number.is_empty() {
         parts.push(texts.with("brand-tax-number", "number", &seller.tax_number));

@@ -330,7 +330,9 @@ impl PurchaseItem {
     pub fn quantity_text(&self, texts: Texts) -> String {
         match self.date {
             Some(_) => texts.count("summary-tickets", self.quantity),
-            None => format!("{}: {}", texts.t("card-sale-quantity"), self.quantity),
+            None => {
+                texts.with2("labeled-value", "label", texts.t("card-sale-quantity"), "value", self.quantity)
+            }
         }
     }
 

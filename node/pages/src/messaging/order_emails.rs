@@ -213,10 +213,12 @@ impl OrderEmailContext<'_> {
                 paragraphs.extend(
                     due.instructions_with(bank).lines().filter(|line| !line.is_empty()).map(str::to_owned),
                 );
-                paragraphs.push(format!(
-                    "{}: {}",
+                paragraphs.push(texts.with2(
+                    "labeled-value",
+                    "label",
                     translate("bank-transfer-reference"),
-                    BookingNumber::from(order.id)
+                    "value",
+                    BookingNumber::from(order.id),
                 ));
                 paragraphs.extend([translate("bank-transfer-next"), translate("bank-transfer-see-booking")]);
                 paragraphs

@@ -87,7 +87,13 @@ impl MessageComposer {
             return Ok(Some((content, Vec::new())));
         }
         branding.links.extend(self.resubscribe_offer(texts, &message.draft.to, details)?);
-        content.dates.footer.push(format!("{}: {}", texts.t("booking-number"), purchase.number()));
+        content.dates.footer.push(texts.with2(
+            "labeled-value",
+            "label",
+            texts.t("booking-number"),
+            "value",
+            purchase.number(),
+        ));
         self.add_actions(texts, &loaded, &mut content);
         if notice == OrderNotice::Booked {
             content.receipt = self.receipt(texts, purchase).await?.map(Box::new);

@@ -108,13 +108,23 @@ impl MessageComposer {
         let mut notes: Vec<String> =
             orders.flat_map(|order| donation_note_lines(&self.0, texts, order)).collect();
         notes.extend(order.pricing.is_none().then(|| texts.t("order-lines-not-recorded").into_owned()));
-        notes.push(format!("{}: {}", texts.t("payment"), describe_payment(texts, order)));
+        notes.push(texts.with2(
+            "labeled-value",
+            "label",
+            texts.t("payment"),
+            "value",
+            describe_payment(texts, order),
+        ));
         notes.extend(invoices);
         notes.extend(merge_terms(terms));
         let has_document =
             self.0.replica.feature_level() >= levels::ORDER_LINES && order.can_have_documents();
         Ok(Some(EmailReceipt {
-            artwork: leading.date.is_some().then(|| EmailArtwork::new(&self.0, &leading.performance)),
+            artwork: leading
+                .date
+                .is_some()
+                .then(|| EmailArtwork::select(&self.0, texts, &leading.performance))
+                .flatten(),
             heading: texts.t("confirmation-receipt").into_owned(),
             rows,
             total: SummaryRow { label: texts.t("total").into_owned(), amount: summary.total },
@@ -150,7 +160,13 @@ impl MessageComposer {
             let records = self.fetch_records(item.order.id).await?;
             if let Some(due_at_ms) = records.and_then(|records| records.invoice_due_at_ms) {
                 let due = texts.format_time(due_at_ms, &item.performance.zone, 0);
-                lines.push(format!("{}: {}", texts.t("invoicing-due-date"), due.date));
+                lines.push(texts.with2(
+                    "labeled-value",
+                    "label",
+                    texts.t("invoicing-due-date"),
+                    "value",
+                    due.date,
+                ));
             }
         }
         Ok(lines)
@@ -158,19 +174,21 @@ impl MessageComposer {
 }
 
 impl EmailArtwork {
-    /// Selects the uploaded poster or hero image, or else the event's generated link preview.
-    pub(super) fn new(app: &App, showing: &PerformanceDetails) -> Self {
+    /// Selects the uploaded poster or hero image, or else the event's generated link preview. That has
+    /// English text, so readers of other languages get no image.
+    pub(super) fn select(app: &App, texts: Texts, showing: &PerformanceDetails) -> Option<Self> {
         let (origin, event) = (app.shop_url(), &showing.event);
         let with_role = |role: ImageRole| event.showcase.pictures.iter().find(|image| image.role == role);
         let Some(image) = with_role(ImageRole::Poster).or_else(|| with_role(ImageRole::Hero)) else {
             let url = format!("{origin}/events/{}/picture.png", event.id);
-            return Self { url, alt: event.facts.title.clone(), width: BANNER_WIDTH };
+            let preview = Self { url, alt: event.facts.title.clone(), width: BANNER_WIDTH };
+            return texts.locale().is_english().then_some(preview);
         };
         let width = if image.height > image.width { POSTER_WIDTH } else { BANNER_WIDTH };
         // High-density screens need twice the displayed width.
         let served = if image.width > width { width * 2 } else { POSTER_WIDTH };
         let alt = if image.alt.is_empty() { &event.facts.title } else { &image.alt };
-        Self { url: format!("{origin}/pictures/{}/{served}.jpg", image.hash), alt: alt.clone(), width }
+        Some(Self { url: format!("{origin}/pictures/{}/{served}.jpg", image.hash), alt: alt.clone(), width })
     }
 }
 

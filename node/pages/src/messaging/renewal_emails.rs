@@ -60,7 +60,7 @@ pub(super) async fn compose_renewal(
     let subject = if is_reminder { "renewal-email-reminder" } else { "renewal-email" };
     Ok(Some(EmailContent {
         paragraphs,
-        artwork: Some(EmailArtwork::new(app, &offer.package.dates[0])),
+        artwork: EmailArtwork::select(app, texts, &offer.package.dates[0]),
         dates: list_dates(app, texts, &offer)?,
         action: Some((texts.t("renewal-title").into_owned(), format!("{url}&pay=yes"))),
         instead: Some((texts.t("renewal-email-change").into_owned(), url)),

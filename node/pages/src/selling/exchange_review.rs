@@ -150,7 +150,7 @@ impl TicketGroup {
         let heading = texts.t(heading);
         Ok(Self {
             heading: if names_event {
-                format!("{heading}: {}", details.event.facts.title)
+                texts.with2("labeled-value", "label", heading, "value", &details.event.facts.title)
             } else {
                 heading.into_owned()
             },

@@ -166,7 +166,7 @@ impl PageLayout {
 
     fn with_legal_notice(mut self, label_key: &str, name: &str) -> Self {
         if !name.is_empty() {
-            self.legal_notice = format!("{}: {name}", self.t(label_key));
+            self.legal_notice = self.with2("labeled-value", "label", self.t(label_key), "value", name);
         }
         self
     }

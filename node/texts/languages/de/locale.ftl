@@ -1,1 +1,2 @@
 locale-name = Deutsch
+labeled-value = { $label }: { $value }

@@ -1,1 +1,2 @@
 locale-name = Español
+labeled-value = { $label }: { $value }

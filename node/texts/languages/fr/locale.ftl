@@ -1,1 +1,2 @@
 locale-name = Français
+labeled-value = { $label } : { $value }

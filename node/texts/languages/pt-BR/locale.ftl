@@ -1,1 +1,2 @@
 locale-name = Português
+labeled-value = { $label }: { $value }
