@@ -38,12 +38,12 @@ cards-visits = { $count ->
 }
 cards-per-performance = Billets par séance : jusqu’à { $count }.
 cards-status-active = Valable
-cards-status-empty = Épuisée
-cards-status-pending = Pas encore payée
-cards-status-expired = Expirée
-cards-status-blocked = Bloquée
+cards-status-empty = Solde épuisé
+cards-status-pending = Paiement en attente
+cards-status-expired = Code expiré
+cards-status-blocked = Code bloqué
 cards-status-frozen = Paiement contesté
-cards-status-canceled = Annulée
+cards-status-canceled = Code annulé
 cards-refund-visits = { $count ->
     [one] { $count } entrée est recréditée sur le pass …{ $suffix }.
    *[other] { $count } entrées sont recréditées sur le pass …{ $suffix }.
@@ -62,9 +62,9 @@ cards-rest = Reste à payer
 cards-left-after = Solde restant : { $left }
 cards-waived = Le reste de { $amount } est trop faible pour un paiement en ligne. Il est déduit du total sous forme de réduction.
 cards-repriced = Un billet payé avec un pass compte pour la valeur d’une entrée, plus l’éventuel supplément.
-cards-order-button = Commander et payer avec la carte cadeau ou le pass
+cards-order-button = Commander et payer par carte cadeau ou pass
 cards-paid = { $amount } par carte cadeau ou pass
-cards-credit-given = Vous avez un avoir de { $amount } auprès de { $venue }.
+cards-credit-given = Vous avez un avoir de { $amount }, valable dans ce lieu : { $venue }.
 cards-credit-code = Utilisez le code { $code } comme une carte cadeau, en ligne ou au guichet.
 invoicing-tender-gift-card = Carte cadeau ou pass
 cards-exchange-paid = Dont { $amount } par carte cadeau.

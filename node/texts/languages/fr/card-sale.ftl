@@ -2,7 +2,7 @@ card-sale-link = Cartes cadeaux
 card-sale-gift-card = Carte cadeau
 card-sale-pass = Pass
 card-sale-undated = Sans date fixe
-card-sale-lead = Valable uniquement auprès de { $venue }, en ligne et au guichet. Après le paiement, vous recevez un PDF à imprimer ou à transmettre.
+card-sale-lead = Valable uniquement dans ce lieu ({ $venue }), en ligne et au guichet. Après le paiement, vous recevez un PDF à imprimer ou à transmettre.
 card-sale-check-balance = Consulter le solde d’une carte
 card-sale-other-venues = Autres lieux :
 card-sale-unavailable = Cette offre n’est pas en vente en ligne pour le moment. Adressez-vous au guichet.
@@ -28,11 +28,11 @@ card-sale-how-to-check = Pour connaître le solde, choisissez-y « { $link } �
 card-sale-how-to-use = Présentez ce code au guichet, ou [choisissez des billets] et saisissez-le lors de la commande.
 card-sale-balance-at = Solde au { $time }. Valeur initiale : { $value }.
 card-sale-only-at = Valable uniquement dans ce lieu : { $venue }, { $address }.
-card-sale-refund-terms = Pour rendre une carte cadeau ou un pass non utilisés, contactez le vendeur.
+card-sale-refund-terms = Pour rendre une carte cadeau ou un pass non utilisé, contactez le vendeur.
 card-sale-download = Télécharger le PDF
 card-sale-code-withheld = Seul le détenteur a le code
 card-sale-subtotal = Sous-total
-card-sale-kept-for = Temps restant : [4:05]. Veuillez commander avant { $until }.
+card-sale-kept-for = Temps restant : [4:05]. Veuillez commander avant la fin du délai ({ $until }).
 card-sale-email-hint = Nous y envoyons le PDF.
 card-sale-headline = Votre commande
 card-sale-sent-to = Nous avons envoyé le PDF à { $email }.
@@ -64,7 +64,7 @@ card-sale-refund-words = Seules les cartes non utilisées sont remboursables. Le
 card-sale-refund-all = Toutes les cartes
 card-sale-refund-selected = Cartes sélectionnées
 card-sale-refund-review = { $count ->
-    [one] Annuler une carte ?
+    [one] Annuler { $count } carte ?
    *[other] Annuler { $count } cartes ?
 }
 card-sale-fault-bounds = Doit être au moins égal au montant minimal, qui doit être supérieur à zéro.

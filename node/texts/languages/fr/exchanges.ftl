@@ -54,7 +54,7 @@ exchange-refund-reason = Différence de prix d’un échange
 exchange-no-difference = Aucune différence
 exchange-confirm = Confirmer l’échange
 exchange-terms = Les billets actuels restent valables jusqu’à la fin de l’échange. Pour une même séance, les conditions de remboursement ne changent pas. Les billets d’une autre séance ont la date limite d’annulation la plus proche et le taux de remboursement le plus bas des deux réservations.
-exchange-terms-free = Les billets actuels restent valables jusqu’à la fin de l’échange. Les billets payants ont la plus proche de deux dates limites d’annulation : la vôtre actuellement, et celle habituelle de leur séance.
+exchange-terms-free = Les billets actuels restent valables jusqu’à la fin de l’échange. Pour les billets payants, la date limite d’annulation est la plus proche des deux suivantes : celle de votre réservation actuelle et celle qui s’applique normalement à leur séance.
 exchange-complete = Vos billets ont été échangés
 exchange-complete-sign-in = Connectez-vous pour voir vos nouveaux billets
 exchange-complete-guest = Pour voir vos nouveaux billets, ouvrez le lien de notre e-mail ou de la page de votre réservation précédente.
@@ -62,14 +62,14 @@ exchange-payment-link = Lien de paiement
 exchange-payment-link-hint = N’envoyez ce lien qu’à l’acheteur, car il montre les détails de sa réservation. Les billets sont échangés dès qu’il a payé. Le lien ne fonctionne que tant que les nouveaux billets sont réservés. Vous pouvez aussi faire l’échange en caisse, ou offrir la différence.
 exchange-extend = Réserver jusqu’à 24 heures
 exchange-held-until = Les nouveaux billets sont réservés jusqu’au { $when }.
-exchange-status = Échangé
+exchange-status = Échange effectué
 exchange-failed = Vos billets n’ont pas été échangés
 exchange-failed-words = Les billets ont changé, ou les nouveaux ont été pris avant l’arrivée de votre paiement. Ce paiement est intégralement remboursé.
 exchange-headline = Réservation échangée
 exchange-paid-by-credit = Payé avec les billets échangés
 exchange-credit-from = Payé avec le crédit de la réservation { $number }
 exchange-credit-to = Crédit reporté sur la réservation { $number }
-exchange-item-for = Des billets ont été échangés pour { $item }.
+exchange-item-for = Des billets ont été échangés contre des billets pour { $item }.
 exchange-item-from = Ces billets remplacent vos billets pour { $item }.
 exchange-item-credit = Crédit reporté sur les nouveaux billets
 exchange-item-show = Afficher ces billets
@@ -82,7 +82,7 @@ art-exchange-limits = Vous ne pouvez pas échanger en ligne des billets scannés
 seat-move-title = Changer de places
 seat-move-which = Places à libérer
 seat-move-dates = { $count ->
-    [one] Une date restante
+    [one] { $count } date restante
    *[other] { $count } dates restantes
 }
 seat-move-hint = Rien n’est débité ni remboursé, et le renouvellement garde les nouvelles places. Une saison déjà renouvelée doit être modifiée séparément. Les billets utilisés, transférés ou échangés pour une autre séance ne changent pas.

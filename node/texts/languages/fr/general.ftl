@@ -18,7 +18,7 @@ how-refunds-work = Comment annuler
 from-price = dès [{ $price }]
 sold-out-except-wheelchair = Complet, sauf places pour fauteuil roulant
 promo-code-required = Code promo requis
-stars-of-five = { $stars } étoiles sur 5
+stars-of-five = Note : { $stars } sur 5
 tickets = { $count ->
     [one] { $count } billet
    *[other] { $count } billets

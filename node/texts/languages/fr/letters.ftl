@@ -1,7 +1,7 @@
 letter-booked = Vos billets : { $title }
 letter-booked-words = Vos billets sont joints en PDF, et le lien ci-dessous les ouvre aussi. Présentez-les à l’entrée, sur votre téléphone ou sur papier.
 letter-unfulfilled = Pas de billets : { $title }
-letter-unfulfilled-words = Nous sommes désolés : nous n’avons pas pu émettre les billets que vous avez payés. Nous les remboursons intégralement, automatiquement.
+letter-unfulfilled-words = Nous sommes désolés : nous n’avons pas pu émettre les billets que vous avez payés. Le remboursement intégral est automatique.
 letter-unpaid = Échec du paiement : { $title }
 letter-unpaid-words = Votre paiement n’a pas abouti : aucun billet n’a donc été émis. Votre banque libérera toute somme qu’elle a bloquée.
 letter-cancelled = Billets annulés : { $title }

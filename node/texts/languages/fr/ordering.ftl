@@ -1,4 +1,4 @@
-order-and-pay = Commander avec obligation de paiement · { $amount }
+order-and-pay = Commander et payer · { $amount }
 fees-included = Tous frais compris.
 types-can-differ = Vous pourrez ensuite le modifier pour chaque place.
 venue-on-map = Plan

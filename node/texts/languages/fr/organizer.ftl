@@ -12,7 +12,7 @@ org-refund-all-words = Tous les billets de cette séance sont annulés et rembou
 org-refund-tickets = Billets sélectionnés
 org-refund-tickets-words = Les billets sélectionnés de cette séance sont annulés et remboursés.
 org-refund-review-tickets = { $count ->
-    [one] Annuler un billet ?
+    [one] Annuler { $count } billet ?
    *[other] Annuler { $count } billets ?
 }
 org-refund-confirm = Rembourser { $amount }

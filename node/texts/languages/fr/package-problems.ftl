@@ -9,4 +9,4 @@ problem-package-in-use-words = Vous ne pouvez ni la supprimer, ni changer son ty
 problem-renewal-closed = Ce renouvellement est clos
 problem-renewal-closed-words = Les places ont déjà été renouvelées ou libérées, ou la date limite est passée.
 problem-no-kept-seats = Aucune place n’est gardée pour cet abonné
-problem-no-kept-seats-words = L’abonnement a pris fin, l’abonné a déjà un billet ou une option pour cette date, ou les places sont prises. Actualisez la liste.
+problem-no-kept-seats-words = L’abonnement a pris fin, l’abonné a déjà un billet ou une réservation pour cette date, ou les places sont prises. Actualisez la liste.

@@ -12,10 +12,10 @@ pass-price-choice = { $count ->
    *[other] Par personne, pour { $count } événements. Ajoutez-en au même tarif.
 }
 pass-choose = Choisir des pass
-pass-quantity-note = Chaque pass donne l’entrée à une personne à chaque date. Les prix valent pour tout le pass.
+pass-quantity-note = Chaque pass est valable pour une personne à chaque date. Les prix valent pour tout le pass.
 pass-step = Date { $nth } sur { $max }. Vos billets sont réservés une fois tous choisis. Les prix indiqués ici sont des moyennes ; la commande répartit le total en proportion des prix à l’unité.
 pass-terms = Ces billets ne sont pas remboursables. Une date ne peut être échangée que si le même événement a une date non comprise dans votre pass, et seulement entre l’ouverture de la vente à l’unité et la date limite. Si une date est annulée, sa part du prix vous est remboursée.
-pass-exchange-note = Vous gardez le prix de votre pass, et pouvez choisir une date qu’il ne comprend pas encore. Un billet plus cher coûte la différence, et un billet moins cher ne donne pas lieu à remboursement. À l’entrée, présentez les nouveaux billets.
+pass-exchange-note = Vous gardez le prix de votre pass, et pouvez choisir une date qu’il ne comprend pas encore. Si le nouveau billet est plus cher, vous payez la différence. S’il est moins cher, la différence n’est pas remboursée. À l’entrée, présentez les nouveaux billets.
 pass-code = Ce code donne une entrée à chaque date du pass.
 pass-code-except = Ce code donne une entrée à chaque date du pass, sauf : { $items }.
 pass-code-terms = Il ne couvre ni un billet transféré ou échangé, ni une date ajoutée plus tard. Ne le partagez pas.

@@ -1,4 +1,4 @@
-problem-no-ticket = Seules les personnes présentes peuvent donner leur avis
+problem-no-ticket = Seules les personnes ayant assisté à une séance peuvent donner leur avis
 problem-no-ticket-words = Revenez après une séance pour laquelle vous aviez un billet.
 problem-not-found = Page introuvable
 problem-not-found-words = L’adresse comporte peut-être une faute, ou la page a été supprimée.
@@ -182,4 +182,4 @@ problem-gateway-failed-words = Lisez son message. S’il était occupé ou n’a
 problem-link-of-another = Ce lien est destiné à un autre compte
 problem-link-of-another-words = Déconnectez-vous, connectez-vous au compte auquel l’e-mail était destiné, et rouvrez le lien.
 problem-ticket-used = Ce billet a été utilisé
-problem-ticket-used-words = Il a été scanné à l’entrée : il ne peut être ni annulé ni donné. Le guichet peut vous aider.
+problem-ticket-used-words = Il a été scanné à l’entrée : il ne peut être ni annulé ni transféré. Le guichet peut vous aider.

@@ -12,4 +12,4 @@ companion-question = Prendre une place d’accompagnateur sans place pour fauteu
 companion-question-words = Les places d’accompagnateur sont destinées aux personnes qui viennent avec quelqu’un en fauteuil roulant. Prenez-en une si cette personne a un billet, ou si vous choisissez aussi la place pour fauteuil roulant.
 companion-confirm = Oui, j’accompagne une personne en fauteuil roulant
 companion-cancel = Choisir une autre place
-tickets-need-more = Besoin de plus de billets ? Inscrivez-vous sur la liste d’attente
+tickets-need-more = Besoin de plus de billets ? Rejoignez la liste d’attente

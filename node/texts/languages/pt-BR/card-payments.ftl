@@ -33,6 +33,7 @@ cards-no-expiry = Não tem prazo de validade.
 cards-only-at = Válido somente em { $venue }.
 cards-covers = Uma visita cobre um ingresso de até { $amount }. O restante é pago à parte.
 cards-visits = { $count ->
+    [0] { $count } visitas
     [one] { $count } visita
    *[other] { $count } visitas
 }

@@ -26,13 +26,13 @@ card-sale-valid-for = { $count ->
 card-sale-how-to-pay = Para pagar ingressos, mostre este código na bilheteria ou digite-o ao finalizar a compra: { $url }
 card-sale-how-to-check = Para ver o saldo, escolha lá “{ $link }”.
 card-sale-how-to-use = Mostre este código na bilheteria, ou [escolha ingressos] e digite-o ao finalizar a compra.
-card-sale-balance-at = Saldo em { $time }. Valor original: { $value }.
+card-sale-balance-at = Data do saldo: { $time }. Valor original: { $value }.
 card-sale-only-at = Válido somente em { $venue }, { $address }.
 card-sale-refund-terms = Para devolver um vale-presente ou passe não usado, fale com o vendedor.
 card-sale-download = Baixar o PDF
 card-sale-code-withheld = Só o titular tem o código
 card-sale-subtotal = Subtotal
-card-sale-kept-for = Tempo restante: [4:05]. Conclua a compra até { $until }.
+card-sale-kept-for = Tempo restante: [4:05]. Conclua a compra dentro do prazo ({ $until }).
 card-sale-email-hint = Enviaremos o PDF para este e-mail.
 card-sale-headline = Seu pedido
 card-sale-sent-to = Enviamos o PDF para { $email }.
@@ -64,7 +64,7 @@ card-sale-refund-words = Só vales não usados podem ser reembolsados. Os códig
 card-sale-refund-all = Todos os vales
 card-sale-refund-selected = Vales selecionados
 card-sale-refund-review = { $count ->
-    [one] Cancelar um vale?
+    [one] Cancelar { $count } vale?
    *[other] Cancelar { $count } vales?
 }
 card-sale-fault-bounds = Deve ser pelo menos o valor mínimo, que deve ser maior que zero.

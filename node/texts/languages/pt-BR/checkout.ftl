@@ -1,6 +1,6 @@
 checkout-update = Atualizar total
 checkout-review = Suas alterações foram salvas, e nada foi cobrado. Confira o total e confirme o pedido de novo.
-checkout-below-minimum = Pagamentos online começam em { $amount }. Nada foi cobrado. Adicione um ingresso ou um extra, ou compre na bilheteria.
+checkout-below-minimum = O valor mínimo para pagar online é { $amount }. Nada foi cobrado. Adicione um ingresso ou um extra, ou compre na bilheteria.
 checkout-have-code = Tem um cupom?
 checkout-code = Cupom
 checkout-apply = Aplicar

@@ -1,1 +1,1 @@
-form-standing-area = Entrada geral
+form-standing-area = Sem lugar marcado

@@ -24,6 +24,7 @@ calendar = agenda
 feed = feed
 no-dates-yet = Ainda sem datas
 dates = { $count ->
+    [0] { $count } sessões
     [one] { $count } sessão
    *[other] { $count } sessões
 }
@@ -40,7 +41,7 @@ day-field = Dia
 day-show = Ver horários
 day-nearby = Dias próximos
 day-closed = Sem horários
-day-empty = Não há horários em { $day }. Os dias mais próximos são:
+day-empty = Não há horários para { $day }. Os dias mais próximos são:
 add-to-calendar = Adicionar as datas à sua agenda
 presented-by = Apresentado por
 genre = Gênero
@@ -51,13 +52,13 @@ rated = Classificação
 hours-and-minutes = { $hours } h { $minutes } min
 only-hours = { $hours } h
 only-minutes = { $minutes } min
-cancelled = Cancelado
+cancelled = Cancelada
 sale-is-over = Vendas encerradas
 late-show = noite de { $evening } para { $morning }
 started-today = Já começou
-already-started = Começou em { $when }
+already-started = Início: { $when }
 sale-is-stopped = Sem venda online
-on-sale-from = À venda em { $when }
+on-sale-from = À venda a partir de { $when }
 reviews-heading = Avaliações do público
 from-reviews = { $count ->
     [one] de { $count } avaliação

@@ -23,7 +23,7 @@ exchange-title = Trocar ingressos
 exchange-unavailable = Estes ingressos não podem ser trocados no momento.
 exchange-which-tickets = Ingressos a trocar
 exchange-which-date = Data dos novos ingressos
-exchange-which-time = Novo horário em { $day }
+exchange-which-time = Novo horário para { $day }
 exchange-other-events = Escolher outro evento
 exchange-current-date = Data atual
 exchange-waive = Não cobrar a diferença se os novos ingressos custarem mais
@@ -62,14 +62,14 @@ exchange-payment-link = Link de pagamento
 exchange-payment-link-hint = Envie este link apenas ao comprador, pois ele mostra os detalhes do pedido. Os ingressos são trocados quando o comprador paga. O link só funciona enquanto os novos ingressos estiverem reservados. Você também pode fazer a troca no caixa ou não cobrar a diferença.
 exchange-extend = Reservar por até 24 horas
 exchange-held-until = Os novos ingressos estão reservados até { $when }.
-exchange-status = Trocado
+exchange-status = Troca realizada
 exchange-failed = Seus ingressos não foram trocados
 exchange-failed-words = Os ingressos mudaram, ou os novos foram vendidos antes de seu pagamento chegar. Este pagamento será reembolsado integralmente.
 exchange-headline = Pedido trocado
 exchange-paid-by-credit = Pago com ingressos trocados
 exchange-credit-from = Pago com crédito do pedido { $number }
 exchange-credit-to = Crédito transferido para o pedido { $number }
-exchange-item-for = Ingressos foram trocados para { $item }.
+exchange-item-for = Houve uma troca por ingressos para { $item }.
 exchange-item-from = Estes ingressos substituem seus ingressos para { $item }.
 exchange-item-credit = Crédito transferido para os novos ingressos
 exchange-item-show = Mostrar esses ingressos
@@ -82,7 +82,8 @@ art-exchange-limits = Não é possível trocar online ingressos já lidos na ent
 seat-move-title = Mudar para outros assentos
 seat-move-which = Assentos a liberar
 seat-move-dates = { $count ->
-    [one] Uma data restante
+    [0] { $count } datas restantes
+    [one] { $count } data restante
    *[other] { $count } datas restantes
 }
 seat-move-hint = Nada é cobrado nem reembolsado, e a renovação mantém os novos assentos. Uma temporada já renovada deve ser alterada separadamente. Ingressos usados, transferidos ou trocados para outra sessão ficam como estão.

@@ -20,14 +20,17 @@ sold-out-except-wheelchair = Esgotado, exceto espaços para cadeira de rodas
 promo-code-required = Requer cupom
 stars-of-five = { $stars } de 5 estrelas
 tickets = { $count ->
+    [0] { $count } ingressos
     [one] { $count } ingresso
    *[other] { $count } ingressos
 }
 seconds = { $count ->
+    [0] { $count } segundos
     [one] { $count } segundo
    *[other] { $count } segundos
 }
 minutes = { $count ->
+    [0] { $count } minutos
     [one] { $count } minuto
    *[other] { $count } minutos
 }

@@ -1,4 +1,5 @@
 summary-tickets = { $count ->
+    [0] { $count } ingressos
     [one] { $count } ingresso
    *[other] { $count } ingressos
 }

@@ -12,9 +12,9 @@ org-refund-all-words = Todos os ingressos desta sessão são cancelados e reembo
 org-refund-tickets = Ingressos selecionados
 org-refund-tickets-words = Os ingressos selecionados desta sessão são cancelados e reembolsados.
 org-refund-review-tickets = { $count ->
-    [one] Cancelar um ingresso?
+    [one] Cancelar { $count } ingresso?
    *[other] Cancelar { $count } ingressos?
 }
 org-refund-confirm = Reembolsar { $amount }
-org-refund-after-dispute = O pagamento foi contestado, por isso este reembolso aguarda a decisão do banco. Ele é pago se você ganhar a disputa, e descartado se o banco devolver o dinheiro ao comprador.
+org-refund-after-dispute = O pagamento foi contestado, por isso este reembolso aguarda a decisão do banco. Ele é pago se você ganhar a contestação, e descartado se o banco devolver o dinheiro ao comprador.
 org-refund-bank-transfer = Este pedido foi pago por fatura ou importado, por isso o reembolso não é automático. Transfira o dinheiro e marque o reembolso como pago.

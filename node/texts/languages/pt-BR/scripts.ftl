@@ -41,6 +41,7 @@ is-taken = { $place }: ocupado.
 now-selected = Selecionado: { $place }. { $tickets }, { $total }.
 now-removed = Removido: { $place }. { $tickets }, { $total }.
 ticket-count = { $count ->
+    [0] { $count } ingressos
     [one] { $count } ingresso
    *[other] { $count } ingressos
 }
@@ -64,20 +65,24 @@ tickets-for-area = Ingressos { $kind } para { $area }, { $price } cada
 one-less = Um a menos: { $kind }, { $area }
 one-more = Um a mais: { $kind }, { $area }
 places-left-in-area = { $count ->
+    [0] { $count } disponíveis
     [one] { $count } disponível
    *[other] { $count } disponíveis
 }
 area-sold-out = Esgotado
 none-free = esgotado
 free-count = { $count ->
+    [0] { $count } disponíveis
     [one] { $count } disponível
    *[other] { $count } disponíveis
 }
 wheelchair-spaces-free = { $count ->
+    [0] { $count } espaços para cadeira de rodas
     [one] { $count } espaço para cadeira de rodas
    *[other] { $count } espaços para cadeira de rodas
 }
 companion-seats-free = { $count ->
+    [0] { $count } assentos de acompanhante
     [one] { $count } assento de acompanhante
    *[other] { $count } assentos de acompanhante
 }
@@ -85,6 +90,7 @@ join-waitlist = Entrar na lista de espera
 not-for-sale = { $place } não está mais disponível.
 place-not-sold-online = { $place }: sem venda online.
 area-has-left = { $count ->
+    [0] { $area } tem { $count } lugares livres.
     [one] { $area } tem { $count } lugar livre.
    *[other] { $area } tem { $count } lugares livres.
 }
@@ -96,6 +102,7 @@ seat-is-wheelchair = espaço para cadeira de rodas
 seat-is-companion = assento de acompanhante
 seat-is-restricted = visão parcial
 seats-fit = { $count ->
+    [0] { $count } assentos disponíveis correspondem.
     [one] { $count } assento disponível corresponde.
    *[other] { $count } assentos disponíveis correspondem.
 }
@@ -118,6 +125,7 @@ taken-before-hold = { $count ->
 }
 from-amount = a partir de { $price }
 seats-free = { $count ->
+    [0] { $count } assentos livres
     [one] { $count } assento livre
    *[other] { $count } assentos livres
 }
@@ -142,14 +150,14 @@ some-apart = Nem todos ficam lado a lado: { $places }.
 find-together = Encontrar { $seats } juntos por perto
 seat-in-row = o assento { $seat } da fileira { $row }
 leaves-single = { $count ->
-    [one] Assim { $places } fica isolado. Se puder, mude um assento para o lado.
-   *[other] Assim { $places } ficam isolados. Se puder, mude um assento para o lado.
+    [one] Assim { $places } fica isolado. Se puder, desloque sua seleção um assento para o lado.
+   *[other] Assim { $places } ficam isolados. Se puder, desloque sua seleção um assento para o lado.
 }
 map-live-again = O mapa de assentos está ao vivo de novo.
 map-changed-words = O mapa de assentos ou os preços mudaram.
 you-are-offline = Você está sem internet.
 line-is-broken = A conexão caiu.
-map-shows-state-of = O mapa mostra a disponibilidade de { $time }. Ele será atualizado quando a conexão voltar.
+map-shows-state-of = O mapa mostra a disponibilidade das { $time }. Ele será atualizado quando a conexão voltar.
 map-may-be-old = O mapa pode estar desatualizado. Ele será atualizado quando a conexão voltar.
 sketch-of-view = Esboço da vista. { $words }
 payment-incomplete = Confira seus dados de pagamento.

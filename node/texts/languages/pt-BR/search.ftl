@@ -1,4 +1,5 @@
 search-found = { $count ->
+    [0] { $count } resultados para “{ $words }”
     [one] { $count } resultado para “{ $words }”
    *[other] { $count } resultados para “{ $words }”
 }
@@ -15,13 +16,13 @@ sort-price = Menor preço
 sort-rating = Melhor avaliação
 with-free-places = Ocultar esgotados
 apply = Aplicar
-search-understood = Entendemos:
+search-understood = Sua busca:
 search-did-you-mean = Você quis dizer [{ $words }]?
 no-such-zip = O CEP { $zip } não existe. Códigos próximos:
 no-results-hint = Tente menos palavras, outro dia ou uma área maior. Use os filtros para escolher o lugar e a data.
 search-instead-there = Nada corresponde a “{ $words }” perto de { $place }. Veja o que mais há por lá.
-search-instead-near-you = Nada corresponde a “{ $words }” perto de você. Veja o que mais há.
-search-instead-then = Nada corresponde a “{ $words }” nesse período. Veja o que mais há nele.
+search-instead-near-you = Nada corresponde a “{ $words }” perto de você. Veja outros eventos.
+search-instead-then = Nada corresponde a “{ $words }” nesse período. Veja outros eventos no mesmo período.
 search-instead-for-audience = Nada corresponde a “{ $words }” para este público. Estes eventos atendem aos seus outros critérios.
 search-dropped-words = Nada corresponde a todas as suas palavras. Estes resultados correspondem a algumas delas.
 search-dropped-conditions = Nada corresponde a esse lugar, horário ou preço. Estes resultados apenas contêm suas palavras.
@@ -32,6 +33,7 @@ see-whats-on = Ver a programação
 more-results = Mais resultados
 sold-out = Esgotado
 places-left = { $count ->
+    [0] { $count } disponíveis
     [one] { $count } disponível
    *[other] { $count } disponíveis
 }
@@ -40,12 +42,12 @@ near-you = perto de você
 day-to-day = de { $from } a { $to }
 free-of-charge = grátis
 up-to-price = até { $price }
-search-not-sold-out = não esgotado
+search-not-sold-out = com ingressos disponíveis
 search-time = Horário de início
 search-time-any = Qualquer horário
-search-time-between = de { $from } a { $to }
-search-time-from = a partir de { $from }
-search-time-until = até { $to }
+search-time-between = das { $from } às { $to }
+search-time-from = a partir das { $from }
+search-time-until = até as { $to }
 search-audience = Público
 search-audience-any = Qualquer pessoa
 search-for-children = para crianças
