@@ -229,7 +229,7 @@ test("an operator's files change pages, scripts and e-mails, even if another nod
     const texts = await page.evaluate(async () => {
       const { t, learn } = await import(document.querySelector("script[src$='/search-box.js']").getAttribute("src").replace("search-box", "texts"));
       await learn("seats-");
-      return [...[21, 3, 5].map((count) => t("ticket-count", { count })), t("seats-free", { count: 21 })];
+      return [...[21, 3, 5].map((count) => t("ticket-count", { count })), t("wheelchair-spaces-free", { count: 21 })];
     });
     const menu = await page.getByTestId("languages").locator("[aria-current]").innerText();
     assert.deepEqual(wrong, []);
@@ -238,9 +238,9 @@ test("an operator's files change pages, scripts and e-mails, even if another nod
     return [menu, ...texts];
   };
   // In Russian, 21 is singular, but the English fallback keeps its plural.
-  assert.deepEqual(await scriptTexts(custom.url, node.url, "ru"), ["Русский", "21 билет", "3 билета", "5 билетов", "21 seats left"]);
+  assert.deepEqual(await scriptTexts(custom.url, node.url, "ru"), ["Русский", "21 билет", "3 билета", "5 билетов", "21 wheelchair spaces"]);
   assert.equal((await scriptTexts(custom.url, node.url, "en"))[1], "21 </script> stubs");
-  assert.deepEqual(await scriptTexts(node.url, custom.url, "ru"), ["English", "21 tickets", "3 tickets", "5 tickets", "21 seats left"]);
+  assert.deepEqual(await scriptTexts(node.url, custom.url, "ru"), ["English", "21 tickets", "3 tickets", "5 tickets", "21 wheelchair spaces"]);
 
   const { event, performance } = await putOnSale(await signedIn(custom, "organizer"));
   const body = { performance_id: performance, best_available: { quantity: 1 }, payment: { method: "card_ok" }, email: "ada@example.org", name: "Ada" };

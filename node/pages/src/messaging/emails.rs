@@ -538,11 +538,15 @@ fn compose_error(problem: &Problem) -> ComposeError {
     ComposeError(if is_over_quota { POSTPONED_REASON.to_owned() } else { problem.message() })
 }
 
-pub(super) fn ticket_attachments(pdf: Vec<u8>, calendar: String) -> Vec<Attachment> {
-    let file = |name: &str, media_type, content| Attachment { name: name.to_owned(), media_type, content };
+pub(super) fn ticket_attachments(texts: Texts, pdf: Vec<u8>, calendar: String) -> Vec<Attachment> {
+    let file = |name, media_type, content| Attachment { name, media_type, content };
     vec![
-        file("tickets.pdf", "application/pdf", pdf),
-        file("calendar.ics", "text/calendar; charset=utf-8", calendar.into_bytes()),
+        file(format!("{}.pdf", texts.t("attachment-tickets")), "application/pdf", pdf),
+        file(
+            format!("{}.ics", texts.t("attachment-calendar")),
+            "text/calendar; charset=utf-8",
+            calendar.into_bytes(),
+        ),
     ]
 }
 

@@ -7,7 +7,7 @@ use marquee_cluster::replica::Failure;
 use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
 use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails};
-use marquee_http::selling::sold_cards::{CARDS_FILE_NAME, render_sold_cards};
+use marquee_http::selling::sold_cards::render_sold_cards;
 use marquee_http::selling::ticket_pdf::render_orders_pdf;
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState};
@@ -260,7 +260,7 @@ impl MessageComposer {
         {
             let calendar =
                 render_orders_calendar(&self.0, &dated, &self.0.shop_url(), |other| self.booking_url(other))?;
-            attachments = ticket_attachments(pdf, calendar);
+            attachments = ticket_attachments(texts, pdf, calendar);
             if delivers {
                 content.tickets = self.embedded_tickets(texts, about, &buyer, None).await?;
             }
@@ -271,7 +271,7 @@ impl MessageComposer {
         {
             content.paragraphs.push(texts.t("card-sale-attached").into_owned());
             attachments.push(Attachment {
-                name: CARDS_FILE_NAME.to_owned(),
+                name: format!("{}.pdf", texts.t("attachment-cards")),
                 media_type: "application/pdf",
                 content: pdf,
             });

@@ -147,7 +147,7 @@ impl MessageComposer {
         let valid = [(usize::from(index), ticket)];
         let calendar =
             render_calendar_entry(&self.0, order, valid, (id.to_string(), page), &self.0.shop_url())?;
-        Ok(ticket_attachments(pdf, calendar))
+        Ok(ticket_attachments(texts, pdf, calendar))
     }
 }
 

@@ -24,3 +24,6 @@ printed-admits = Dieses Ticket berechtigt eine Person zum einmaligen Eintritt. Z
 printed-changes = Ändern sich Zeit oder Ort, schreiben wir an die Adresse Ihrer Buchung. Ihr Ticket bleibt gültig.
 printed-fold-hint = Falten Sie das Blatt zweimal, mit dem Code nach außen, und bringen Sie es mit.
 printed-fold = Hier falten
+attachment-tickets = tickets
+attachment-calendar = kalender
+attachment-cards = gutscheine

@@ -24,3 +24,6 @@ printed-admits = Esta entrada vale para una persona y una sola vez. Muestre el c
 printed-changes = Si cambian la hora o el lugar, escribimos a la dirección de su reserva. Su entrada sigue siendo válida.
 printed-fold-hint = Doble la hoja dos veces, con el código hacia fuera, y tráigala.
 printed-fold = Doblar aquí
+attachment-tickets = entradas
+attachment-calendar = calendario
+attachment-cards = tarjetas-regalo

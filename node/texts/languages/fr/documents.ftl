@@ -22,3 +22,6 @@ printed-admits = Ce billet donne une seule entrée à une personne. Présentez l
 printed-changes = Si l’horaire ou le lieu change, nous écrirons à l’adresse e-mail de votre réservation. Votre billet reste valable.
 printed-fold-hint = Pliez la page deux fois, le code vers l’extérieur, et apportez-la.
 printed-fold = Plier ici
+attachment-tickets = billets
+attachment-calendar = agenda
+attachment-cards = cartes-cadeaux

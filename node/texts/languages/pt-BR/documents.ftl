@@ -22,3 +22,6 @@ printed-admits = Este ingresso dá uma única entrada a uma pessoa. Mostre o có
 printed-changes = Se o horário ou o local mudar, escreveremos para o e-mail do seu pedido. Seu ingresso continua válido.
 printed-fold-hint = Dobre a folha duas vezes, com o código para fora, e leve-a com você.
 printed-fold = Dobre aqui
+attachment-tickets = ingressos
+attachment-calendar = agenda
+attachment-cards = vales-presente
