@@ -1,6 +1,7 @@
 //! The records and [contact details](marquee_ledger::contact) of a customer, and their lookup by e-mail address.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use marquee_compile_once::compile_once;
 use marquee_ledger::contact::ContactDetails;
@@ -52,6 +53,9 @@ pub struct CustomerRecords {
     /// The records of `all` that another person has paid. Their buyers' data is not the customer's.
     #[serde(default)]
     pub paid_by_others: Vec<CustomerRecord>,
+    /// The records of `all` that only share an e-mail address with the person, each with its name. They may be a relative's.
+    #[serde(default)]
+    pub other_names: Vec<(CustomerRecord, String)>,
     /// The orders of `all`, newest first, including unpaid ones. It has no cursor.
     #[serde(default)]
     pub history: CustomerOrders,
@@ -117,9 +121,30 @@ impl CustomerRecords {
         commands
     }
 
+    /// Removes the records of `other_names` from the other lists, so that an erasure or a download leaves them out.
+    pub fn exclude_other_names(&mut self) {
+        let others: BTreeSet<CustomerRecord> = self.other_names.iter().map(|other| other.0).collect();
+        self.all.retain(|record| !others.contains(record));
+        for orders in [&mut self.orders, &mut self.history.orders] {
+            orders.retain(|order| !others.contains(&CustomerRecord::Order(order.id)));
+        }
+        self.renewals.retain(|(_name, row)| !others.contains(&CustomerRecord::Renewal(row.package, row.id)));
+    }
+
     /// Adds the result of another group.
     pub fn merge(&mut self, other: Self) {
-        let Self { entries, all, orders, renewals, customers, unlinked, paid_by_others, history } = other;
+        let Self {
+            entries,
+            all,
+            orders,
+            renewals,
+            customers,
+            unlinked,
+            paid_by_others,
+            other_names,
+            history,
+        } = other;
+        self.other_names.extend(other_names);
         self.entries.extend(entries);
         self.all.extend(all);
         self.orders.extend(orders);

@@ -239,8 +239,15 @@ impl PersonQuery {
         person: &RecordPerson,
     ) -> Result<bool, FatalError> {
         let RecordPerson { buyer, copy, .. } = person;
+        let has_name = is_same_text(&buyer.name, &self.buyer.name);
         if let Some(customer) = ledger.customer_of(person)? {
-            return Ok(found.customers.iter().any(|own| own.id == customer.id));
+            if found.customers.iter().any(|own| own.id == customer.id) {
+                return Ok(true);
+            }
+            // A record that is only shown with a relative is still that of the person whom it names.
+            if !has_name || person.customer.is_some() || is_same_text(&customer.name, &buyer.name) {
+                return Ok(false);
+            }
         }
         // The index also finds e-mail addresses that differ in accents or punctuation.
         let has_email = if buyer.email.is_empty() {
@@ -248,7 +255,7 @@ impl PersonQuery {
         } else {
             self.all_emails(found).contains(&buyer.email.to_lowercase())
         };
-        Ok(has_email && (is_same_text(&buyer.name, &self.buyer.name) || (!self.is_shared && copy.is_blank())))
+        Ok(has_email && (has_name || (!self.is_shared && copy.is_blank())))
     }
 
     fn add_unlinked(
@@ -258,6 +265,9 @@ impl PersonQuery {
         person: RecordPerson,
     ) -> Result<(), FatalError> {
         if !is_same_text(&person.buyer.name, &self.buyer.name) {
+            if !person.buyer.name.is_empty() {
+                found.other_names.push((person.record, person.buyer.name));
+            }
             return Ok(());
         }
         let order = person.record.order().map(|id| ledger.order(id)).transpose()?.flatten();

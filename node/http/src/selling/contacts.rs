@@ -173,7 +173,8 @@ async fn read_subscriber(
 /// Correct a customer
 ///
 /// The change applies to the customer at all venues that the caller covers. Barcodes and links stay valid. To hand a
-/// booking to another person, change the booking instead.
+/// booking to another person, change the booking instead. If only a shared e-mail address lists the booking with a customer
+/// of another name, a request with `name` or `email` changes the booking's buyer, who becomes a separate customer.
 #[utoipa::path(
     patch, operation_id = "correct_customer", path = routes::BOOKING_CUSTOMER_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The booking's id")),
@@ -233,6 +234,7 @@ async fn correct(
         return Err(Problem::invalid("/email", "is required"));
     }
     let mut edit = CustomerEdit::default();
+    edit.is_for_buyer = true;
     edit.name = name;
     edit.contact = contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref())?;
     edit.email =

@@ -88,6 +88,8 @@ struct CustomerErasureReview {
     renewals: Vec<ErasedRenewal>,
     /// Ids of the open reservations. They are canceled, unless they are being paid.
     reservations: Vec<String>,
+    /// The other names on records with the customer's e-mail address. Those records stay, unless you merge them first.
+    other_names: Vec<String>,
     /// The data that is erased later: `contact`, `invoice_recipient` or `ticket_count`.
     retained: Vec<&'static str>,
     /// Whether the caller is limited to some venues, so that the customer may remain at others.
@@ -214,6 +216,7 @@ async fn review_erasure(
         bookings: bookings.collect(),
         renewals: renewals.collect(),
         reservations: customer.reservations().map(|(_performance, id)| id.to_string()).collect(),
+        other_names: customer.other_names().map(|other| other.1.clone()).collect(),
         retained: retained.names(),
         limited_to_venues: customer.is_limited_to_venues(),
     }))

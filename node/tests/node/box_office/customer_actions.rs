@@ -238,6 +238,29 @@ async fn staff_merge_two_customers_and_move_a_booking() {
 }
 
 #[tokio::test]
+async fn a_relative_who_shares_the_email_address_is_not_renamed_downloaded_or_erased() {
+    let show = SalesFixture::with_fast_hashing().await;
+    let (_office, seller, clerk) = open_till(&show).await;
+    let here = seller.get(&format!("performances/{}", show.performance)).await;
+    let sale = json!({"name": "Ann Lee", "email": "lee@example.com", "contact": {"note": "Aisle"}});
+    let ann = json!({"id": sell(&show, &clerk, sale).await});
+    let first = buy(&show, &here, "Bo Lee", "lee@example.com").await;
+    let second = buy(&show, &here, "Bo Lee", "lee@example.com").await;
+    let cy = buy(&show, &here, "Cy Lee", "lee@example.com").await;
+
+    seller.send_ok("PATCH", &customer_path(&first), json!({"name": "Bob Lee"})).await;
+    for (booking, name) in [(&first, "Bob Lee"), (&second, "Bob Lee"), (&ann, "Ann Lee")] {
+        assert_eq!(seller.get(&customer_path(booking)).await["name"], name);
+    }
+    assert_eq!(seller.get(&customer_path(&cy)).await["customer_name"], "Ann Lee");
+    assert_eq!(seller.get(&action_path(&ann, "export")).await["bookings"].as_array().unwrap().len(), 1);
+    assert_eq!(seller.get(&action_path(&ann, "erasure")).await["other_names"], json!(["Cy Lee"]));
+    seller.post(&action_path(&ann, "erasure"), json!({})).await;
+    assert_eq!(seller.get(&customer_path(&cy)).await["name"], "Cy Lee");
+    show.close().await;
+}
+
+#[tokio::test]
 async fn actions_cover_the_callers_venues() {
     let show = SalesFixture::with_fast_hashing().await;
     let (_office, seller, clerk) = open_till(&show).await;

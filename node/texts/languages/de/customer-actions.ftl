@@ -38,6 +38,7 @@ customer-erase = Kunden löschen
 customer-erase-records = Buchungen, Verlängerungen und Reservierungen
 customer-erase-renewal = Die Verlängerung wird gelöscht.
 customer-erase-reservation = Die Reservierung wird aufgehoben.
+customer-erase-other-name = Buchungen auf den Namen { $name } haben nur dieselbe E-Mail-Adresse und werden deshalb nicht gelöscht. Ist es dieselbe Person, führen Sie beide zuerst zusammen.
 customer-erase-other-payer = Bezahlt von { $name }. Die Daten dieser Person bleiben.
 customer-upcoming = { $count ->
     [one] { $count } Ticket für einen künftigen Termin

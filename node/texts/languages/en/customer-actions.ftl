@@ -38,6 +38,7 @@ customer-erase = Erase customer
 customer-erase-records = Bookings, renewals and reservations
 customer-erase-renewal = The renewal is deleted.
 customer-erase-reservation = The reservation is canceled.
+customer-erase-other-name = Bookings under the name { $name } only share the e-mail address, so they are not erased. If this is the same person, merge the two first.
 customer-erase-other-payer = Paid by { $name }, whose data stays.
 customer-upcoming = { $count ->
     [one] { $count } upcoming ticket

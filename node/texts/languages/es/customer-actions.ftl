@@ -38,6 +38,7 @@ customer-erase = Borrar el cliente
 customer-erase-records = Compras, renovaciones y reservas
 customer-erase-renewal = La renovación se elimina.
 customer-erase-reservation = La reserva se cancela.
+customer-erase-other-name = Las reservas a nombre de { $name } solo comparten la dirección de correo, así que no se borran. Si se trata de la misma persona, fusione antes ambos clientes.
 customer-erase-other-payer = Pagado por { $name }, cuyos datos se conservan.
 customer-upcoming = { $count ->
     [one] { $count } entrada para una fecha futura

@@ -9,7 +9,7 @@ use marquee_ledger::contact::ContactDetails;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::customers::is_same_text;
 use marquee_ledger::erasure::RetainedData;
-use marquee_services::selling::customer_actions::{self, ErasureReview};
+use marquee_services::selling::customer_actions::{self, ErasureReview, format_reference};
 
 use super::customer::{action_path, customer_path, customer_trail, display_name, list_trail};
 use super::purchase_rows::PurchaseRow;
@@ -35,11 +35,14 @@ struct Review {
     emails: Vec<String>,
     contact: ContactDetails,
     records: Vec<RecordRow>,
+    /// Each name whose records stay, and the reference for a merge, which a reservation lacks.
+    other_names: Vec<(String, String)>,
     upcoming_tickets: usize,
     kept_seats: usize,
     retained: RetainedData,
     is_limited: bool,
     here: String,
+    merge_href: String,
     back: String,
     version: String,
     request: String,
@@ -113,6 +116,11 @@ async fn build_page(organizer: &OrganizerContext, record: CustomerRecord) -> Res
             emails: emails.filter(|email| !email.is_empty()).collect(),
             contact: customer.records.contact(),
             records: record_rows(organizer, &review, &purchases),
+            other_names: customer
+                .other_names()
+                .map(|(record, name)| (name.clone(), format_reference(*record)))
+                .collect(),
+            merge_href: action_path(record, "merge"),
             upcoming_tickets: customer.own_orders().filter_map(|order| review.upcoming.get(&order.id)).sum(),
             kept_seats: renewals.map(|(_name, renewal)| ErasureReview::kept_seats(renewal)).sum(),
             retained: review.retained,

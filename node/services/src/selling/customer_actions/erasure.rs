@@ -56,7 +56,8 @@ pub async fn review_erasure(
     context: &RequestContext,
     record: CustomerRecord,
 ) -> Result<ErasureReview, Problem> {
-    let customer = load_managed_customer(context, record).await?;
+    let mut customer = load_managed_customer(context, record).await?;
+    customer.records.exclude_other_names();
     let retained = customer.read_buyer_data(context.replica()).await?.retained;
     let is_upcoming = |order: &&Order| {
         let performance = context.selling().performance_or_draft(order.performance);
@@ -85,8 +86,11 @@ pub async fn erase_customer(
 ) -> Result<(), Problem> {
     let named = authorize_manager(context, record, Capability::Operate).await?;
     let grant = named.grant.clone();
-    let loaded = named.load(context).await;
-    let customer = match loaded.and_then(|customer| check(&customer, version).map(|()| customer)) {
+    let checked = named.load(context).await.and_then(|mut customer| {
+        customer.records.exclude_other_names();
+        check(&customer, version).map(|()| customer)
+    });
+    let customer = match checked {
         Ok(customer) => customer,
         Err(problem) => return succeed_if_repeated(context.replica(), key, (&grant, record), problem).await,
     };

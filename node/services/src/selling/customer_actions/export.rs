@@ -36,8 +36,9 @@ pub async fn export_customer(
     record: CustomerRecord,
 ) -> Result<CustomerExport, Problem> {
     let replica = context.replica();
-    let customer = authorize_manager(context, record, Capability::Export).await?.load(context).await?;
+    let mut customer = authorize_manager(context, record, Capability::Export).await?.load(context).await?;
     require_complete(&customer.gaps)?;
+    customer.records.exclude_other_names();
     let documents = customer.read_buyer_data(replica).await?.documents;
     let orders: Vec<OrderId> = customer.own_orders().map(|order| order.id).collect();
     let remote = RemoteRecords::fetch(replica, &orders).await?;

@@ -11,13 +11,16 @@ mod merging;
 use std::collections::BTreeSet;
 
 use marquee_cluster::audit_notes;
-use marquee_cluster::queries::customer_lookup::{BuyerData, BuyerDataQuery};
+use marquee_cluster::queries::customer_lookup::{BuyerData, BuyerDataQuery, FindPersonQuery};
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
 use marquee_ledger::contact::ContactInput;
 use marquee_ledger::contact_records::CustomerRecord;
-use marquee_ledger::customers::{Customer, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef};
+use marquee_ledger::customers::{
+    Customer, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, CustomerRefusal, fold_text,
+    is_same_text,
+};
 use marquee_ledger::{
     CustomerId, ExtendedCommand, ExtendedOutcome, HoldId, Order, OrderId, PerformanceId, RequestKey,
 };
@@ -47,6 +50,8 @@ pub struct CustomerEdit {
     pub email: Option<NewEmail>,
     /// Whether to delete the pending e-mail address.
     pub cancels_email: bool,
+    /// Whether the author means the record's buyer, and not a relative whom a shared e-mail address shows it with.
+    pub is_for_buyer: bool,
 }
 
 /// Returns whether the caller is an owner, a manager or an operator, who may merge, erase and download customers.
@@ -73,12 +78,18 @@ pub async fn edit_customer(
     record: CustomerRecord,
     edit: CustomerEdit,
 ) -> Result<CustomerProfile, Problem> {
-    let CustomerEdit { name, contact, email, cancels_email } = edit;
+    let CustomerEdit { name, contact, email, cancels_email, is_for_buyer } = edit;
     if name.is_none() && email.is_none() && !cancels_email {
         return correct_contact(context, record, contact).await;
     }
-    let customer = load_customer(context, record, Permission::EditOrders).await?;
+    let mut customer = load_customer(context, record, Permission::EditOrders).await?;
     let name = name.map(|name| validate_line(&name, "/name", NAME_CHARS_MAX)).transpose()?;
+    let separates = is_for_buyer
+        && customer.records.other_names.iter().any(|other| other.0 == record)
+        && name.as_ref().map_or(email.is_some(), |name| !is_same_text(name, &customer.name));
+    if separates {
+        customer = Box::pin(load_buyer(context, customer)).await?;
+    }
     let name = name.filter(|name| *name != customer.name);
     if name.as_ref().is_some_and(String::is_empty) {
         return Err(Problem::invalid("/name", "must not be empty"));
@@ -107,7 +118,17 @@ pub async fn edit_customer(
             }
         }
     }
+    if separates && !contact.is_empty() {
+        customer.link_at(context.replica(), record.partition()).await?;
+    }
     correct_contact(context, record, contact).await
+}
+
+/// Loads the person whom a record names, in place of the relative that it is `shown` with.
+async fn load_buyer(context: &RequestContext, shown: CustomerProfile) -> Result<CustomerProfile, Problem> {
+    let query = FindPersonQuery::of_pick(CustomerRef::Record(shown.record));
+    let person = context.replica().find_person(query).await?.person.ok_or(CustomerRefusal::Unknown)?;
+    NamedCustomer::of_person(shown.grant, person).load(context).await
 }
 
 /// Loads a customer for an owner or manager, with all venues that they cover.
@@ -187,6 +208,12 @@ impl CustomerProfile {
     #[must_use]
     pub fn is_paid_by_other(&self, order: OrderId) -> bool {
         self.records.paid_by_others.contains(&CustomerRecord::Order(order))
+    }
+
+    /// Returns each other name that was used with the customer's e-mail address, with one of its records.
+    pub fn other_names(&self) -> impl Iterator<Item = &(CustomerRecord, String)> {
+        let mut seen = BTreeSet::new();
+        self.records.other_names.iter().filter(move |other| seen.insert(fold_text(&other.1)))
     }
 
     /// Returns the open reservations.
