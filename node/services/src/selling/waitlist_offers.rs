@@ -221,6 +221,16 @@ pub(crate) async fn erase_entries(
     email: &EmailAddress,
     account: Option<AccountId>,
 ) -> Result<(), Failure> {
+    erase_selected_entries(replica, email, account, &|_performance| true).await
+}
+
+/// Like [`erase_entries`], for the selected performances only.
+pub(super) async fn erase_selected_entries(
+    replica: &Replica,
+    email: &EmailAddress,
+    account: Option<AccountId>,
+    is_selected: &(dyn Fn(PerformanceId) -> bool + Sync),
+) -> Result<(), Failure> {
     if replica.feature_level() < levels::ORDER_LINES {
         return Ok(());
     }
@@ -229,6 +239,7 @@ pub(crate) async fn erase_entries(
         if let MessageSubject::Waitlist(WaitlistNotice::Joined(token)) = draft.about
             && let Some(performance) = draft.performance
             && draft.account == account
+            && is_selected(performance)
             && !has_sale_ended(replica, performance)
         {
             leave(replica, performance, token).await?;

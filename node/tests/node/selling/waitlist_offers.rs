@@ -112,6 +112,29 @@ async fn party_of_four_buys_the_seats_that_another_party_declined() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn erasing_a_customer_deletes_their_entry() {
+    let (show, catcher) = start_with_mail().await;
+    let purchase = json!({
+        "performance_id": show.performance, "areas": [{"area": show.seat_map().await["areas"][0]["id"], "quantity": 10}],
+        "payment": {"method": "card_ok"}, "email": "ann@example.com", "name": "Ann",
+    });
+    let path = format!("/v1/events/{}/bookings", show.event);
+    let booking = show.post(&path, &[("prefer", "wait=30")], &purchase).await.json();
+    Box::pin(sell_out(&show)).await;
+    let ann = Box::pin(join(&show, &catcher, "ann@example.com", json!({"quantity": 2}))).await;
+    let bob = Box::pin(join(&show, &catcher, "bob@example.com", json!({"quantity": 2}))).await;
+
+    let mut staff = organizer_browser(&show.house);
+    let form = format!("/organizer/customers/{}/erasure", booking["id"].as_str().unwrap());
+    let review = Box::pin(staff.get(&form)).await;
+    assert_page(&staff.submit(&review, &form, &[]).await, 200, "Customer erased");
+    let entry = show.performance_path("waitlist/entry");
+    assert_eq!(show.get(&entry, &[("x-waitlist-token", &ann)]).await.status, 410);
+    assert_eq!(show.get(&entry, &[("x-waitlist-token", &bob)]).await.status, 200);
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn erasure_and_opting_out_delete_entries() {
     let (show, catcher) = start_with_mail().await;
     let (path, entry) = (show.performance_path("waitlist"), show.performance_path("waitlist/entry"));

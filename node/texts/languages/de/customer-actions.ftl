@@ -44,7 +44,7 @@ customer-upcoming = { $count ->
     [one] { $count } Ticket für einen künftigen Termin
    *[other] { $count } Tickets für künftige Termine
 }
-customer-erase-words = Die Angaben oben werden gelöscht, und Name, E-Mail-Adresse und Antworten werden aus den Buchungen entfernt. Die Beträge bleiben in Ihrer Buchhaltung. Das Konto des Kunden und die Daten anderer Anbieter sind nicht betroffen. Das lässt sich nicht rückgängig machen.
+customer-erase-words = Die Angaben oben werden gelöscht, und Name, E-Mail-Adresse und Antworten werden aus den Buchungen entfernt. Die Beträge bleiben in Ihrer Buchhaltung. Als Gast angelegte Einträge auf Ihren Wartelisten für Ticketangebote werden gelöscht. Das Konto des Kunden, andere Wartelisteneinträge, Support-Anfragen, von anderen übertragene Tickets und die Daten anderer Anbieter bleiben. Das lässt sich nicht rückgängig machen.
 customer-erase-tickets = { $count ->
     [one] { $count } Ticket für einen künftigen Termin bleibt gültig. Sie können es aber nicht mehr über den Namen finden und den Kunden nicht mehr benachrichtigen.
    *[other] { $count } Tickets für künftige Termine bleiben gültig. Sie können sie aber nicht mehr über den Namen finden und den Kunden nicht mehr benachrichtigen.

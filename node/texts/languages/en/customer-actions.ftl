@@ -44,7 +44,7 @@ customer-upcoming = { $count ->
     [one] { $count } upcoming ticket
    *[other] { $count } upcoming tickets
 }
-customer-erase-words = This deletes the details above, and removes the customer’s name, e-mail address and answers from their bookings. Amounts stay in your books. Their account and other sellers’ records are not affected. You cannot undo this.
+customer-erase-words = This deletes the details above, and removes the customer’s name, e-mail address and answers from their bookings. Amounts stay in your books. Their guest entries on your waiting lists for ticket offers are deleted. Their account, other waiting list entries, support conversations, tickets that others transferred to them and other sellers’ records stay. You cannot undo this.
 customer-erase-tickets = { $count ->
     [one] { $count } upcoming ticket stays valid, but you can no longer find it by name or notify the customer.
    *[other] { $count } upcoming tickets stay valid, but you can no longer find them by name or notify the customer.

@@ -44,7 +44,7 @@ customer-upcoming = { $count ->
     [one] { $count } entrada para una fecha futura
    *[other] { $count } entradas para fechas futuras
 }
-customer-erase-words = Se eliminan los datos anteriores y se quitan de las reservas el nombre, la dirección de correo y las respuestas del cliente. Los importes permanecen en su contabilidad. Su cuenta y los datos de otros vendedores no se ven afectados. No se puede deshacer.
+customer-erase-words = Se eliminan los datos anteriores y se quitan de las reservas el nombre, la dirección de correo y las respuestas del cliente. Los importes permanecen en su contabilidad. Se eliminan sus inscripciones como invitado en las listas de espera con oferta de entradas que usted gestiona. Se conservan la cuenta del cliente, sus demás inscripciones en listas de espera, sus consultas de soporte, las entradas que otros le transfirieron y los datos de otros vendedores. No se puede deshacer.
 customer-erase-tickets = { $count ->
     [one] { $count } entrada futura sigue siendo válida, pero ya no podrá buscarla por nombre ni avisar al cliente.
    *[other] { $count } entradas futuras siguen siendo válidas, pero ya no podrá buscarlas por nombre ni avisar al cliente.

@@ -11,12 +11,14 @@ use marquee_ledger::customers::{
 use marquee_ledger::erasure::{Erasure, ErasureScope, RetainedData};
 use marquee_ledger::packages::{PackageAction, Renewal, RenewalStatus};
 use marquee_ledger::plural::counted;
-use marquee_ledger::{Command, Order, OrderId, PackageId, RenewalId, RequestKey};
+use marquee_ledger::{Command, Order, OrderId, PackageId, PerformanceId, RenewalId, RequestKey};
+use marquee_state::accounts::EmailAddress;
 use marquee_state::organizations::Capability;
 
 use super::{authorize_manager, load_managed_customer, require_complete, submit, succeed_if_repeated};
 use crate::selling::contacts::CustomerProfile;
 use crate::selling::packages;
+use crate::selling::waitlist_offers::erase_selected_entries;
 use crate::{Problem, RequestContext, kinds};
 
 /// The effects of an erasure.
@@ -98,11 +100,29 @@ pub async fn erase_customer(
     for venue in customer.own_venue_last(customer.records.all.iter().map(|record| record.partition())) {
         steps.extend(Box::pin(plan_at(context, &customer, venue)).await?);
     }
+    Box::pin(leave_waitlists(context, &customer)).await?;
     let count = steps.len();
     for (index, step) in steps.into_iter().enumerate() {
         Box::pin(step.submit(context, key.filter(|_key| index + 1 == count))).await?;
     }
     audit_notes::note_change(None, counted(customer.records.all.len(), "record", "records"));
+    Ok(())
+}
+
+/// Deletes the guest entries of the customer's e-mail addresses from the seller's waitlists at the caller's venues.
+async fn leave_waitlists(context: &RequestContext, customer: &CustomerProfile) -> Result<(), Problem> {
+    let venues = context.selling().customer_selection(&customer.grant).venues;
+    let is_covered = |id: PerformanceId| {
+        let details = context.selling().performance_details_or_draft(id);
+        venues.contains(&id.partition())
+            && details.is_some_and(|details| details.event.stamp.owner == customer.grant.organization.owner())
+    };
+    let mut emails = customer.other_emails();
+    emails.push(customer.email.clone());
+    for email in emails {
+        let Ok(email) = email.parse::<EmailAddress>() else { continue };
+        erase_selected_entries(context.replica(), &email, None, &is_covered).await?;
+    }
     Ok(())
 }
 
