@@ -49,7 +49,7 @@ struct CustomerCorrectionForm {
     /// A new e-mail address. It stays pending until its owner opens an e-mailed link and enters `pending_email.code`.
     email: Option<String>,
     /// The bookings that get `email`, each with the rest of its purchase. Defaults to the customer's purchases that have
-    /// their name and no account, up to the newest 100 at each venue.
+    /// their name and no account. A request changes at most 100 at each venue, so a customer with more needs this field.
     #[schema(value_type = Option<Vec<String>>)]
     bookings: Option<Vec<OrderId>>,
     /// Whether to delete the pending e-mail address.

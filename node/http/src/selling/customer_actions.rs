@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 use crate::extract::{IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
-use crate::{App, Problem, routes};
+use crate::{App, Problem, kinds, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app)
@@ -247,6 +247,7 @@ async fn erase_customer(
 /// Confirm a customer's e-mail address
 ///
 /// A wrong code fails with `invalid` and the member `attempts_left`. The fifth ends the request with `email-change-ended`.
+/// `customer-conflict` means that one of several venues has kept the old e-mail address.
 #[utoipa::path(
     post, operation_id = "confirm_customer_email", path = routes::CUSTOMER_EMAIL_CONFIRMATIONS.path, tag = "selling",
     request_body = CustomerEmailConfirmationForm,
@@ -261,6 +262,10 @@ async fn confirm_email(
         customer_actions::confirm_email(&context, idempotency.key(), form.token.parse()?, &form.code).await?;
     if let EmailConfirmation::WrongCode(left) = result {
         return Err(Problem::invalid("/code", "is incorrect").with_extension("attempts_left", left));
+    }
+    if result == EmailConfirmation::Partial {
+        let detail = "the code is correct, but a venue failed to change its bookings; staff must enter the e-mail address again";
+        return Err(Problem::new(kinds::CUSTOMER_CONFLICT).detail(detail));
     }
     Ok(StatusCode::NO_CONTENT)
 }

@@ -20,6 +20,8 @@ struct ConfirmationPage {
     /// The seller's name. `None` after the confirmation.
     seller: Option<String>,
     fault: Option<String>,
+    /// Whether a venue has kept the old e-mail address.
+    is_partial: bool,
     here: String,
     request: String,
 }
@@ -55,7 +57,11 @@ pub(crate) async fn submit_code(
             .await
         {
             Ok(EmailConfirmation::WrongCode(left)) => texts.count("confirm-email-wrong", left),
-            Ok(_confirmed) => return page_context.render(&ConfirmationPage::new(&page_context, token)),
+            Ok(result) => {
+                let is_partial = result == EmailConfirmation::Partial;
+                return page_context
+                    .render(&ConfirmationPage { is_partial, ..ConfirmationPage::new(&page_context, token) });
+            }
             Err(problem) if problem.code() == kinds::INVALID.code => {
                 texts.t("confirm-email-digits").into_owned()
             }
@@ -78,6 +84,7 @@ impl ConfirmationPage {
             frame: page_context.layout(NavItem::Bookings),
             seller: None,
             fault: None,
+            is_partial: false,
             here: confirmation_path(token),
             request: random_token(),
         }

@@ -115,6 +115,8 @@ async fn a_new_email_address_gets_nothing_until_its_owner_enters_the_code() {
         enter_code(&guest, &link, attempt).await.assert_problem(410, "email-change-ended");
     }
 
+    assert_eq!(seller.get(&path).await["pending_email"], Value::Null);
+
     let mut staff = organizer_browser(&show.house);
     let form = format!("/organizer/{}", action_path(&first, "email"));
     let page = staff.get(&form).await;

@@ -10,6 +10,7 @@ customer-email-change = E-Mail-Adresse ändern
 customer-email-new = Neue E-Mail-Adresse
 customer-email-hint = Sie erhält nur einen Link. Dort gibt der Kunde einen Code ein, den Sie ihm nennen. Tickets und bisherige Links bleiben gültig.
 customer-email-bookings = Buchungen, die die neue E-Mail-Adresse erhalten
+customer-email-limit = Eine Bestätigung ändert höchstens 100 Buchungen pro Spielstätte. Geben Sie danach für die übrigen dieselbe E-Mail-Adresse erneut ein.
 customer-email-renewals = Abo-Verlängerungen erhalten sie immer.
 customer-email-accounts = Buchungen mit einem Konto behalten die E-Mail-Adresse des Kontos. Der Kunde ändert sie in seinem Konto.
 customer-email-send = Link senden und Code anzeigen
@@ -71,6 +72,7 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Ihre E-Mail-Adresse ist bestätigt
 confirm-email-done-words = E-Mails zu Ihren Buchungen gehen jetzt an diese Adresse. Ihre Tickets und Links bleiben gültig.
+confirm-email-partial = Einige Ihrer Buchungen konnten nicht geändert werden und haben noch die alte E-Mail-Adresse. Bitten Sie die Kasse um einen neuen Link. Ihre Tickets bleiben gültig.
 confirm-email-find = Links zu meinen Buchungen anfordern
 email-confirm-customer-words = Das Team von { $seller } hat diese E-Mail-Adresse für einen Kunden eingetragen. Wenn Sie das sind, öffnen Sie den Link innerhalb einer Woche und geben Sie den Code ein, den Sie erhalten haben.
 email-confirm-customer-action = Code eingeben

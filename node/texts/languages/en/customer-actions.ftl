@@ -10,6 +10,7 @@ customer-email-change = Change e-mail address
 customer-email-new = New e-mail address
 customer-email-hint = It receives only a link, where the customer enters a code that you give them. Tickets and existing links stay valid.
 customer-email-bookings = Bookings that get the new e-mail address
+customer-email-limit = One confirmation changes at most 100 bookings per venue. After it, enter the same e-mail address again for the others.
 customer-email-renewals = Season ticket renewals always get it.
 customer-email-accounts = Bookings made with an account keep the account’s e-mail address. The customer changes it in their account.
 customer-email-send = Send link and show code
@@ -71,6 +72,7 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Your e-mail address is confirmed
 confirm-email-done-words = E-mails about your bookings now go to this address. Your tickets and links stay valid.
+confirm-email-partial = Some of your bookings could not be updated, and still have the old e-mail address. Ask the box office to send you a new link. Your tickets stay valid.
 confirm-email-find = Get the links to my bookings
 email-confirm-customer-words = The staff of { $seller } entered this e-mail address for a customer. If that is you, open the link within a week and enter the code that they gave you.
 email-confirm-customer-action = Enter the code

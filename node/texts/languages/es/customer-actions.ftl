@@ -10,6 +10,7 @@ customer-email-change = Cambiar la dirección de correo electrónico
 customer-email-new = Nueva dirección de correo electrónico
 customer-email-hint = Solo recibe un enlace, en el que el cliente introduce un código que usted le facilita. Las entradas y los enlaces actuales siguen siendo válidos.
 customer-email-bookings = Reservas que reciben la nueva dirección
+customer-email-limit = Una confirmación cambia como máximo 100 reservas por recinto. Después, introduzca de nuevo la misma dirección para las demás.
 customer-email-renewals = Las renovaciones de abonos la reciben siempre.
 customer-email-accounts = Las reservas hechas con una cuenta conservan la dirección de la cuenta. El cliente la cambia en su cuenta.
 customer-email-send = Enviar el enlace y mostrar el código
@@ -71,6 +72,7 @@ confirm-email-wrong = { $count ->
 }
 confirm-email-done = Su dirección de correo está confirmada
 confirm-email-done-words = Los correos sobre sus reservas se envían ahora a esta dirección. Sus entradas y enlaces siguen siendo válidos.
+confirm-email-partial = Algunas de sus reservas no se han podido actualizar y conservan la dirección de correo anterior. Pida un nuevo enlace a la taquilla. Sus entradas siguen siendo válidas.
 confirm-email-find = Recibir los enlaces a mis reservas
 email-confirm-customer-words = El personal de { $seller } ha registrado esta dirección para un cliente. Si es usted, abra el enlace en el plazo de una semana e introduzca el código que le han facilitado.
 email-confirm-customer-action = Introducir el código

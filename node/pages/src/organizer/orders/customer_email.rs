@@ -32,6 +32,8 @@ struct EmailPage {
     problem: Option<ProblemView>,
     form: FormView,
     choices: Vec<PurchaseChoice>,
+    /// Whether the customer has more purchases than one request can change.
+    exceeds_limit: bool,
     has_renewals: bool,
     has_account_orders: bool,
 }
@@ -87,7 +89,8 @@ async fn build_page(
 ) -> Result<EmailPage, Problem> {
     let localizer = &organizer.localizer;
     let customer = contacts::load_customer(&organizer.context(), record, Permission::EditOrders).await?;
-    let initial = initial_state(&customer, localizer.now_ms());
+    let (default, omitted) = customer.default_email_orders();
+    let initial = initial_state(&customer, &default, localizer.now_ms());
     let form_state = rejected.unwrap_or(&initial);
     let chosen = chosen_orders(&form_state.fields);
     let orders: Vec<Order> = customer.changeable_orders().cloned().collect();
@@ -119,6 +122,7 @@ async fn build_page(
         form: FormView::new(localizer, action_path(record, "email"), groups, form_state)
             .with_cancel_link(customer_path(record)),
         choices,
+        exceeds_limit: omitted > 0,
         has_renewals: !customer.records.renewals.is_empty(),
         has_account_orders: customer.own_orders().any(|order| order.buyer.account.is_some()),
     })
@@ -129,8 +133,8 @@ fn chosen_orders(fields: &FormValues) -> Vec<OrderId> {
     values.iter().flat_map(|ids| ids.split(',')).filter_map(|id| id.parse().ok()).collect()
 }
 
-fn initial_state(customer: &CustomerProfile, now_ms: u64) -> FormState {
-    let orders = customer.default_email_orders().into_iter().map(|id| ("bookings", id.to_string()));
+fn initial_state(customer: &CustomerProfile, chosen: &[OrderId], now_ms: u64) -> FormState {
+    let orders = chosen.iter().map(|id| ("bookings", id.to_string()));
     let pending = customer.pending_email(now_ms).map(|pending| ("email", pending.request.email.clone()));
     FormState::from_fields(FormValues::from_pairs(orders.chain(pending)))
 }

@@ -4,7 +4,7 @@
 //! Each venue stores the request with its own orders, so a confirmation changes only what its author could see. Only the
 //! link of the request's venue is sent, so only that venue counts wrong codes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
@@ -54,6 +54,8 @@ pub struct EmailToken {
 pub enum EmailConfirmation {
     /// The customer has the new e-mail address.
     Confirmed,
+    /// The code is correct, but a venue has failed and keeps the old e-mail address until staff enter the new one again.
+    Partial,
     /// The code is wrong, and this many attempts remain.
     WrongCode(u8),
 }
@@ -87,7 +89,14 @@ impl NewEmail {
         if !context.settings().cluster.mail.is_enabled() {
             return Err(Problem::invalid("/email", "cannot be confirmed, because this site sends no e-mail"));
         }
-        let orders = self.orders.unwrap_or_else(|| customer.default_email_orders());
+        let (default, omitted) = customer.default_email_orders();
+        if self.orders.is_none() && omitted > 0 {
+            let detail = format!(
+                "is required for a customer with more than {MAX_LISTED_RECORDS} purchases at a venue"
+            );
+            return Err(Problem::invalid("/bookings", &detail));
+        }
+        let orders = self.orders.unwrap_or(default);
         if !orders.iter().all(|id| customer.changeable_orders().any(|order| order.id == *id)) {
             return Err(Problem::invalid(
                 "/bookings",
@@ -172,22 +181,25 @@ impl CustomerProfile {
             .filter(move |order| order.buyer.account.is_none() && venues.contains(&order.id.partition()))
     }
 
-    /// Returns one order of each purchase under the customer's name, up to the newest 100 at each venue. Another name
-    /// may be a relative who shares the old mailbox.
+    /// Returns one order of each purchase under the customer's name, and the number of purchases that exceed the limit
+    /// of 100 at a venue. Another name may be a relative who shares the old mailbox.
     #[must_use]
-    pub fn default_email_orders(&self) -> Vec<OrderId> {
+    pub fn default_email_orders(&self) -> (Vec<OrderId>, usize) {
         let mut purchases = BTreeSet::new();
-        let mut orders: Vec<OrderId> = Vec::new();
-        for order in self.changeable_orders() {
-            let count = orders.iter().filter(|id| id.partition() == order.id.partition()).count();
-            if (order.buyer.name.is_empty() || is_same_text(&order.buyer.name, &self.name))
-                && count < MAX_LISTED_RECORDS
+        let mut orders: Vec<&Order> = self.changeable_orders().collect();
+        orders.retain(|order| {
+            (order.buyer.name.is_empty() || is_same_text(&order.buyer.name, &self.name))
                 && purchases.insert(order.purchase_id())
-            {
-                orders.push(order.id);
-            }
-        }
-        orders
+        });
+        // A second request then selects the purchases that the first had to omit.
+        orders.sort_by_cached_key(|order| is_same_text(&order.buyer.email, &self.email));
+        let mut counts = BTreeMap::<u32, usize>::new();
+        orders.retain(|order| {
+            let count = counts.entry(order.id.partition()).or_default();
+            *count += 1;
+            *count <= MAX_LISTED_RECORDS
+        });
+        (orders.iter().map(|order| order.id).collect(), purchases.len() - orders.len())
     }
 }
 
@@ -269,27 +281,35 @@ async fn apply_code(
     let email = pending.map_or(&customer.email, |pending| &pending.request.email);
     let command = |id: CustomerId, action| CustomerCommand::new(customer.seller, CustomerRef::Id(id), action);
     let confirmation = |id, link| command(id, CustomerAction::ConfirmEmail { link, code: code.clone() });
+    let others = pending
+        .map(|pending| requests_elsewhere(records, customer.id, &pending.request, now_ms))
+        .unwrap_or_default();
     let outcome = submit(replica, key, confirmation(customer.id, link)).await?;
     if let CustomerOutcome::WrongCode(left) = outcome {
-        return if left == 0 { Err(ended()) } else { Ok(EmailConfirmation::WrongCode(left)) };
+        if left > 0 {
+            return Ok(EmailConfirmation::WrongCode(left));
+        }
+        // Otherwise staff would still see the code. If this fails, the request expires.
+        for (id, _link) in others {
+            _ = submit(replica, None, command(id, CustomerAction::CancelEmail)).await;
+        }
+        return Err(ended());
     }
     let CustomerOutcome::EmailChanged(mut orders) = outcome else {
         return Err(Problem::unexpected(&outcome));
     };
     let mut unchanged: BTreeSet<u32> = records.all.iter().map(|record| record.partition()).collect();
     unchanged.remove(&customer.id.partition());
-    for other in records.customers.iter().filter(|other| other.id != customer.id) {
-        let request = other.pending_email(now_ms).map(|pending| &pending.request);
-        let Some(request) = request.filter(|request| request.email == *email && request.code == code) else {
-            continue;
-        };
+    let mut result = EmailConfirmation::Confirmed;
+    for (id, link) in others {
         if let Ok(CustomerOutcome::EmailChanged(changed)) =
-            submit(replica, None, confirmation(other.id, request.link)).await
+            submit(replica, None, confirmation(id, link)).await
         {
             orders.extend(changed);
-            unchanged.remove(&other.id.partition());
+            unchanged.remove(&id.partition());
         } else {
-            tracing::warn!(customer = %other.id, "failed to confirm an e-mail address at another venue; staff must enter it again");
+            result = EmailConfirmation::Partial;
+            tracing::warn!(customer = %id, "failed to confirm an e-mail address at another venue; staff must enter it again");
         }
     }
     if !unchanged.is_empty() && !customer.email.is_empty() {
@@ -302,7 +322,22 @@ async fn apply_code(
         // The command is never rejected.
         _ = replica.submit_extended(None, command).await?;
     }
-    Ok(EmailConfirmation::Confirmed)
+    Ok(result)
+}
+
+/// Returns the person's other customers that store the same request, each with the secret of its link.
+fn requests_elsewhere(
+    records: &CustomerRecords,
+    own: CustomerId,
+    request: &EmailRequest,
+    now_ms: u64,
+) -> Vec<(CustomerId, Secret)> {
+    let others = records.customers.iter().filter(|other| other.id != own);
+    let links = others.filter_map(|other| {
+        let stored = &other.pending_email(now_ms)?.request;
+        (stored.email == request.email && stored.code == request.code).then_some((other.id, stored.link))
+    });
+    links.collect()
 }
 
 /// Reads from the leader, because a replica may lack a request that was just stored.
