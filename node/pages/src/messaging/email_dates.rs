@@ -158,6 +158,15 @@ fn describe_seats(
     shared: Option<&[String]>,
     purpose: DatesPurpose,
 ) -> Vec<String> {
+    let canceled = item.order.tickets.len().saturating_sub(item.order.exchanged_ticket_count());
+    if purpose == DatesPurpose::Cancellation && item.state == ItemState::Exchanged && canceled > 0 {
+        // The exchanged tickets were replaced, so the cancellation is not about them.
+        return vec![format!(
+            "{} · {}",
+            texts.count("summary-tickets", canceled),
+            texts.t("order-cancelled")
+        )];
+    }
     if item.seats.is_empty() {
         let quantity = item.quantity_text(texts);
         let has_ended_early = item.state.has_ended() && item.state != ItemState::Past;

@@ -10,7 +10,7 @@ use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails};
 use marquee_http::selling::sold_cards::render_sold_cards;
 use marquee_http::selling::ticket_pdf::render_orders_pdf;
 use marquee_ledger::change::OrderNotice;
-use marquee_ledger::commerce::{PurchaseCancellation, PurchaseState};
+use marquee_ledger::commerce::{Item, PurchaseCancellation, PurchaseState};
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_mail::Attachment;
 use marquee_print::ticket::PaperFormat;
@@ -24,11 +24,12 @@ use super::email_branding::EmailBranding;
 use super::emails::{EmailContent, MessageComposer, buyer_credentials, ticket_attachments};
 use super::gift_card_refunds::possible_card_refund;
 use super::order_emails::{OrderEmailContext, has_blocked_tickets, is_outdated};
-use super::split_refunds::{describe_other_refunds, is_stated_elsewhere};
+use super::split_refunds::{add_other_refunds, is_stated_elsewhere};
 use super::summed_refunds::{
     describe_exchange_refunds, describe_refunds, describe_remaining_dates, repeats_exchange,
 };
 use crate::selling::basket::selection_path;
+use crate::selling::donations::donation_line;
 use crate::selling::downloads::render_orders_calendar;
 
 /// Delay before a declined-payment e-mail, in milliseconds. The buyer may be about to pay another way.
@@ -43,7 +44,7 @@ struct PurchaseNotice {
     purchase: PurchaseDetails,
     /// The items that the e-mail is about.
     about: PurchaseDetails,
-    /// Unset for an order that shares nothing with others and has no refund to a card.
+    /// Unset for an order that shares nothing with others and has no refund to a card or of a donation.
     state: Option<PurchaseState>,
     /// Set if the e-mail announces the cancellation of all remaining dates.
     cancellation: Option<PurchaseCancellation>,
@@ -79,6 +80,7 @@ impl MessageComposer {
         if !self.state_refunds(texts, &loaded, &mut content).await? {
             return Ok(None);
         }
+        content.paragraphs.extend(loaded.describe_donation_refund(texts));
         let branding =
             content.branding.insert(EmailBranding::for_seller(&self.0, texts, details, Some(order)));
         if notice == OrderNotice::Declined {
@@ -117,7 +119,10 @@ impl MessageComposer {
         if !has_email(&order.buyer, &draft.to) || (!is_resend && is_outdated(&order, notice)) {
             return Ok(None);
         }
-        let needs_records = order.purchase.is_some() || possible_card_refund(&order, notice).is_some();
+        let may_end_donation =
+            matches!(notice, OrderNotice::Cancelled { .. }) && donation_line(&order).is_some();
+        let needs_records =
+            order.purchase.is_some() || may_end_donation || possible_card_refund(&order, notice).is_some();
         let records = if needs_records { self.fetch_records(id).await? } else { None };
         let (state, cancellation) =
             records.map(|records| (records.state, records.cancellation)).unwrap_or_default();
@@ -213,7 +218,15 @@ impl MessageComposer {
             content.paragraphs.pop();
             content.paragraphs.push(sentence);
         }
-        content.paragraphs.extend(describe_other_refunds(texts, order, notice, &state.orders, &cards));
+        add_other_refunds(
+            texts,
+            order,
+            notice,
+            &state.orders,
+            &cards,
+            loaded.purchase.id,
+            &mut content.paragraphs,
+        );
         Ok(true)
     }
 
@@ -313,6 +326,27 @@ impl MessageComposer {
 }
 
 impl PurchaseNotice {
+    /// States that a cancellation has refunded the donation, for which the buyer may hold a tax statement.
+    fn describe_donation_refund(&self, texts: Texts) -> Option<String> {
+        let state = self.state.as_ref()?;
+        let is_cancellation =
+            matches!(self.notice, OrderNotice::Cancelled { .. }) || self.cancellation.is_some();
+        let has_tickets = state.orders.iter().any(|order| order.valid_tickets().next().is_some());
+        if !is_cancellation || has_tickets || state.orders.iter().all(|order| order.refunds.is_empty()) {
+            return None;
+        }
+        // An exchange below feature level 22 moved the donation to the new order.
+        let (donor, ordered) =
+            state.orders.iter().rev().find_map(|order| Some((order, donation_line(order)?)))?;
+        self.purchase.item(donor.id)?;
+        let line = state.purchase.account(donor.id)?.lines.iter().find(|line| line.item == Item::Donation)?;
+        let amount = line.price.gross() - line.open().gross();
+        (amount > 0 && line.charged_back.is_none()).then(|| {
+            let amount = texts.money(amount, donor.currency);
+            texts.with2("email-donation-refunded", "name", &ordered.name, "amount", amount)
+        })
+    }
+
     /// Reassures the buyer that a change to some dates leaves the others alone.
     fn describe_other_dates(&self, texts: Texts) -> Option<String> {
         // After a refund that leaves its own date valid, the sentence would suggest otherwise.

@@ -6,7 +6,7 @@ use marquee_ledger::change::OrderNotice;
 use marquee_ledger::history::{Actor, OrderAction};
 use marquee_ledger::money::PostingAccount;
 use marquee_ledger::order::{Refund, RefundId, RefundStatus};
-use marquee_ledger::{BookingNumber, Order};
+use marquee_ledger::{BookingNumber, Order, OrderId};
 use marquee_services::selling::order_history::sum;
 use marquee_texts::Texts;
 
@@ -20,21 +20,25 @@ struct RefundPart<'o> {
     refund: &'o Refund,
 }
 
-/// Describes a change's further refunds to cards and from the other `orders` of the purchase, and the sum of all.
-pub(super) fn describe_other_refunds(
+/// Adds a change's further refunds to cards and from the other `orders` of the purchase, after the sum of all.
+/// `paragraphs` ends with the notice's own refund, if it has one. `shown` is the booking whose number the e-mail shows.
+pub(super) fn add_other_refunds(
     texts: Texts,
     order: &Order,
     notice: OrderNotice,
     orders: &[Order],
     cards: &CardRefundTexts<'_>,
-) -> Vec<String> {
+    shown: OrderId,
+    paragraphs: &mut Vec<String>,
+) {
     let refund = if let OrderNotice::Cancelled { refund } = notice {
         refund
     } else {
         possible_card_refund(order, notice)
     };
     let own = refund.and_then(|id| order.refunds.get(usize::from(id.0)));
-    let (mut paragraphs, mut amounts) = (Vec::new(), Vec::<i64>::new());
+    let first = paragraphs.len().saturating_sub(usize::from(own.is_some()));
+    let mut amounts = Vec::<i64>::new();
     amounts.extend(own.map(|own| own.amount));
     if let Some((_main, parts)) =
         refund.and_then(|id| card_parts(order, id, orders, cards)).filter(|found| Some(found.0) == refund)
@@ -49,19 +53,15 @@ pub(super) fn describe_other_refunds(
             continue;
         };
         // A date of a basket has no payment of its own to tell apart from this one.
-        let source = (payer.id != order.payer_id() || own.is_some())
+        let source = (payer.id != shown && (payer.id != order.payer_id() || own.is_some()))
             .then(|| texts.with("email-refund-source", "number", BookingNumber::from(payer.id).to_string()));
         paragraphs.push(source.into_iter().chain([text]).collect::<Vec<_>>().join(" "));
         amounts.push(refund.amount);
     }
     if amounts.len() > 1 {
-        paragraphs.push(texts.with(
-            "email-refund-sum",
-            "amount",
-            texts.money(amounts.iter().sum::<i64>(), order.currency),
-        ));
+        let total = texts.money(amounts.iter().sum::<i64>(), order.currency);
+        paragraphs.insert(first, texts.with("email-refund-sum", "amount", total));
     }
-    paragraphs
 }
 
 /// Returns whether the notice is about a refund that another e-mail states.

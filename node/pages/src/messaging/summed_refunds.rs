@@ -116,7 +116,7 @@ pub(super) fn describe_refunds(
     }
     paragraphs.extend(to_cards.iter().map(|refund| cards.describe(refund)));
     if parts > 1 {
-        paragraphs.push(texts.with("email-refund-sum", "amount", texts.money(total, currency)));
+        paragraphs.insert(0, texts.with("email-refund-sum", "amount", texts.money(total, currency)));
     }
     paragraphs
 }

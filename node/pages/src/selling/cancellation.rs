@@ -11,8 +11,12 @@ use marquee_http::extract::Id;
 use marquee_http::selling::card_text::describe_card_refunds;
 use marquee_http::{kinds, selling::guest_tokens};
 use marquee_ledger::command::CancellingParty;
-use marquee_ledger::commerce::{PurchaseView, RefundPreview};
+use marquee_ledger::commerce::{
+    ChangeContext, Purchase, PurchaseChange, PurchaseState, PurchaseView, RefundPreview, Seller, plan,
+};
+use marquee_ledger::history::Actor;
 use marquee_ledger::order::Ticket;
+use marquee_ledger::pricing::LineKind;
 use marquee_ledger::quote::Payout;
 use marquee_ledger::rules::{Action, Prohibition};
 use marquee_ledger::{Order, OrderId, TicketId};
@@ -36,6 +40,8 @@ struct CancelPage {
     action: String,
     problem: Option<ProblemView>,
     lines: Vec<CancellableTicket>,
+    /// The names and amounts of the fees, add-ons and donation that are refunded with the listed tickets.
+    extras: Vec<(String, String)>,
     review: Option<CancellationReview>,
     policy: String,
     /// Whether nothing was paid, so that the page shows no amounts.
@@ -155,7 +161,7 @@ fn build_page(
             continue;
         }
         indices.push(index);
-        let refund = texts.money(purchase.cancellation_refund(&[index], party, now_ms), order.currency);
+        let refund = texts.money(ticket_refund(texts, &purchase, index, party, now_ms), order.currency);
         lines.push(CancellableTicket {
             id: ticket_id.to_string(),
             is_chosen: ticket.gift.is_none(),
@@ -179,6 +185,7 @@ fn build_page(
     if lines.is_empty() {
         return Err(Problem::not_found("ticket"));
     }
+    let extras = refunded_extras(texts, &purchase, &indices, party, now_ms);
     let (review, lines) = match chosen {
         TicketSelection::NotYet => (None, lines),
         TicketSelection::All | TicketSelection::Named(_) => {
@@ -200,6 +207,7 @@ fn build_page(
         action: format!("/bookings/{id}/cancel"),
         problem: problem.map(ProblemView::new),
         lines,
+        extras: extras.into_iter().map(|(name, sum)| (name, texts.money(sum, order.currency))).collect(),
         review,
         policy: format_order_refund_terms(
             texts,
@@ -211,6 +219,60 @@ fn build_page(
         excluded,
         request: random_token(),
     })
+}
+
+/// Returns the refund for one ticket and its own fees, in minor units.
+fn ticket_refund(
+    texts: Texts,
+    purchase: &PurchaseView<'_>,
+    index: usize,
+    party: CancellingParty,
+    now_ms: u64,
+) -> i64 {
+    let extras = refunded_extras(texts, purchase, &[index], party, now_ms);
+    let extras: i64 = extras.iter().map(|(_name, amount)| amount).sum();
+    (purchase.cancellation_refund(&[index], party, now_ms) - extras).max(0)
+}
+
+/// Returns the name and refund of each order fee, add-on and donation that ends with `tickets`. The result is empty if
+/// the cancellation lowers an invoice, because the page lists only money that is paid back.
+fn refunded_extras(
+    texts: Texts,
+    purchase: &PurchaseView<'_>,
+    tickets: &[usize],
+    party: CancellingParty,
+    now_ms: u64,
+) -> Vec<(String, i64)> {
+    let order = purchase.order();
+    // Extras end only with the order's last ticket.
+    if !purchase.allows_choices() || tickets.len() < order.valid_tickets().count() {
+        return Vec::new();
+    }
+    let before = purchase.state().cloned().unwrap_or_else(|| {
+        let mut state = PurchaseState::empty(Seller::default());
+        state.orders.push(order.clone());
+        state.purchase = Purchase::from_orders(Seller::default(), &state.orders);
+        state
+    });
+    let change = PurchaseChange::Cancel { tickets, party, refund: None };
+    let planned = plan(before.clone(), order.id, change, ChangeContext::new(&Actor::System, now_ms));
+    let Some(planned) = planned.ok().filter(|planned| planned.quote.credited == 0) else { return Vec::new() };
+    let mut extras = Vec::new();
+    let accounts = before.purchase.accounts.iter().zip(&planned.state.purchase.accounts);
+    for (member, (old, new)) in before.orders.iter().zip(accounts) {
+        for (line, (old, new)) in member.lines().iter().zip(old.lines.iter().zip(&new.lines)) {
+            let amount = old.open().gross() - new.open().gross();
+            if line.ticket().is_none() && amount > 0 {
+                let name = if line.kind == LineKind::Donation {
+                    texts.with("summary-donation", "name", &line.name)
+                } else {
+                    line.name.clone()
+                };
+                extras.push((name, amount));
+            }
+        }
+    }
+    extras
 }
 
 /// Explains how the refund reaches the buyer, part by part if the purchase was paid in several ways.

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use crate::fixtures::sales_fixture::{ORGANIZER, SalesFixture};
 use crate::messaging::transactional_email::{first_link, start_with_mail, wait_for_email};
 use crate::payments::gateway_changes::{change_at_gateway, create_performance};
+use crate::selling::season_pages::wait_until;
 
 const BUYER: &str = "ada@example.com";
 const OWNER: &str = "olga@example.com";
@@ -101,16 +102,28 @@ async fn cancellation_email_states_the_refunds_from_all_payments() {
     let seat = |concession: &str| json!({"best_available": {"quantity": 1, "concessions": [concession]}});
     let path =
         |order: &Value, action: &str| format!("/v1/bookings/{}/{action}", order["id"].as_str().unwrap());
-    let hold = show.post(&show.performance_path("holds"), &[], &seat("child")).await.json();
+    let children = json!({"best_available": {"quantity": 2, "concessions": ["child", "child"]}});
+    let hold = show.post(&show.performance_path("holds"), &[], &children).await.json();
     let old = show.book(&hold, "card_ok").await.json();
-    let hold = show.post(&path(&old, "exchanges"), &staff, &json!({"selection": seat("adult")})).await.json();
+    let exchange = json!({"tickets": [old["tickets"][0]["id"]], "selection": seat("adult")});
+    let hold = show.post(&path(&old, "exchanges"), &staff, &exchange).await.json();
     let new = show.book(&hold, "card_ok").await.json();
     assert_eq!(show.post(&path(&new, "cancellation"), &staff, &json!({})).await.status, 200);
     let text = wait_for_email(&catcher, BUYER, "Tickets canceled: Harbour Lights").await;
     for expected in ["refunding $25.00", "refunding $20.00", "whole refund is $45.00"] {
         assert!(text.contains(expected), "{expected}: {text}");
     }
+    assert!(text.find("whole refund") < text.find("refunding"), "{text}");
+    assert!(!text.contains("From your payment"), "{text}");
     assert!(catcher.messages().iter().all(|email| !email.subject.starts_with("Your refund")));
+
+    assert_eq!(show.post(&path(&old, "cancellation"), &staff, &json!({})).await.status, 200);
+    let cancellations = || {
+        let emails = catcher.messages().into_iter();
+        emails.filter(|email| email.subject.starts_with("Tickets canceled")).collect::<Vec<_>>()
+    };
+    wait_until(async || cancellations().len() == 2).await;
+    assert!(cancellations().iter().all(|email| email.text.contains("1 ticket · Canceled")));
     show.close().await;
 }
 

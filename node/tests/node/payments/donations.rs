@@ -66,7 +66,8 @@ async fn a_donation_has_its_note_and_counts_once_after_an_exchange_and_a_refund(
 
     let exchange = json!({"performance_id": second, "selection": {"best_available": {"quantity": 1}}});
     let held = as_seller(&show, "POST", &format!("{booking}/exchanges"), exchange).await.json();
-    assert_eq!(show.book(&held, "card_ok").await.json()["total"]["amount"], 4_900);
+    let exchanged = show.book(&held, "card_ok").await.json();
+    assert_eq!(exchanged["total"]["amount"], 4_900);
     let refund = json!({"lines": [2], "amount": 5_000, "reason": "Typing error"});
     let refunded = as_seller(&show, "POST", &format!("{booking}/refunds"), refund).await;
     assert!(refunded.status.is_success(), "{refunded:?}");
@@ -90,6 +91,14 @@ async fn a_donation_has_its_note_and_counts_once_after_an_exchange_and_a_refund(
     assert_eq!(download(&show, file, &["event", "net_revenue"]).await, ["Harbour Lights 37.50"]);
     let earlier = format!("{file}&to=2020-12-31");
     assert!(download(&show, &earlier, &["event"]).await.is_empty());
+
+    let last = format!("/bookings/{}", exchanged["id"].as_str().unwrap());
+    let review = organizer_browser(&show.house).get(&format!("{last}/cancel?review=all")).await;
+    let amounts = [">$45.00<", "Handling", ">$4.00<", "Donation: New roof", ">$250.00<", ">$299.00<"];
+    assert_shows(&review, 200, &amounts);
+    assert_eq!(as_seller(&show, "POST", &format!("{last}/cancellation"), json!({})).await.status, 200);
+    let email = wait_for_email(&catcher, "ada@example.com", "Tickets canceled: Harbour Lights").await;
+    assert!(email.contains("Your donation (New roof) is refunded too: $300.00"), "{email}");
     show.close().await;
 }
 

@@ -148,6 +148,7 @@ keep-them = Behalten
 keep-all = Alle behalten
 which-tickets = Welche Tickets?
 cancel-line = { $kind }, bezahlt: { $price }, Sie erhalten zurück: { $refund }
+cancel-with-last-ticket = { $name } (wird mit dem letzten Ticket erstattet)
 booking-inherited-extras = Ebenfalls Teil dieses Kaufs
 see-what-comes-back = Erstattung ansehen
 

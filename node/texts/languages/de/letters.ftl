@@ -34,6 +34,7 @@ letter-refunded = Ihre Erstattung: { $title }
 # $amount: mit Währung.
 letter-refund-words = Wir erstatten { $amount } auf Ihr Zahlungsmittel. Die Gutschrift kann einige Tage dauern.
 email-refund-sum = Die Erstattung beträgt insgesamt { $amount }.
+email-donation-refunded = Auch Ihre Spende ({ $name }) wird erstattet: { $amount }. Eine Spendenbescheinigung gilt für diesen Betrag nicht mehr.
 email-refund-source = Aus Ihrer Zahlung für die Buchung { $number }:
 letter-refund-held = Ihnen stehen { $amount } zu. Die Erstattung wartet, bis Ihre Bank über den Widerspruch gegen diese Zahlung entschieden hat. Gibt die Bank Ihnen das Geld zurück, senden wir es nicht noch einmal.
 letter-refund-dropped = Ihre Erstattung von { $amount } wird mit Geld verrechnet, das Sie bereits zurückerhalten haben. Einen etwaigen Rest sehen Sie in Ihrer Buchung.

@@ -156,6 +156,7 @@ keep-them = Keep them
 keep-all = Keep all
 which-tickets = Which tickets?
 cancel-line = { $kind }, paid { $price }, you get back { $refund }
+cancel-with-last-ticket = { $name } (refunded with the last ticket)
 booking-inherited-extras = Also part of this purchase
 see-what-comes-back = Review refund
 

@@ -35,6 +35,7 @@ letter-refunded = Your refund: { $title }
 # $amount: with its currency.
 letter-refund-words = We are refunding { $amount } to your original payment method. It may take a few days to arrive.
 email-refund-sum = The whole refund is { $amount }.
+email-donation-refunded = Your donation ({ $name }) is refunded too: { $amount }. Any tax statement for the donation no longer applies to this amount.
 email-refund-source = From your payment for booking { $number }:
 letter-refund-held = You are owed { $amount }. The refund waits until your bank has decided the dispute about this payment. If the bank returns the money to you, we do not send it again.
 letter-refund-dropped = Your refund of { $amount } is offset against money that was already returned to you. Your booking shows any remainder.

@@ -148,6 +148,7 @@ keep-them = Conservarlas
 keep-all = Conservar todas
 which-tickets = ¿Qué entradas?
 cancel-line = { $kind }, pagado: { $price }, recupera: { $refund }
+cancel-with-last-ticket = { $name } (se devuelve con la última entrada)
 booking-inherited-extras = También forma parte de esta compra
 see-what-comes-back = Ver cuánto recupera
 

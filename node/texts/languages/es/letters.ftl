@@ -34,6 +34,7 @@ letter-refunded = Devolución: { $title }
 # $amount: con su moneda.
 letter-refund-words = Se le devuelven { $amount } por la misma vía por la que pagó. Su banco puede tardar unos días.
 email-refund-sum = La devolución asciende en total a { $amount }.
+email-donation-refunded = También se devuelve su donación ({ $name }): { $amount }. El justificante fiscal de la donación ya no es válido para este importe.
 email-refund-source = De su pago de la reserva { $number }:
 letter-refund-held = Se le deben { $amount }. La devolución espera a que su banco resuelva la disputa sobre este pago. Si el banco le devuelve el dinero, no lo enviamos otra vez.
 letter-refund-dropped = Su devolución de { $amount } se compensa con el dinero que ya se le devolvió. Si queda un resto, aparece en su reserva.

@@ -142,6 +142,7 @@ keep-them = Les garder
 keep-all = Tout garder
 which-tickets = Quels billets ?
 cancel-line = { $kind }, payé { $price }, vous récupérez { $refund }
+cancel-with-last-ticket = { $name } (remboursement avec le dernier billet)
 booking-inherited-extras = Également compris dans cet achat
 see-what-comes-back = Voir le remboursement
 sold-by = Vendu par { $seller }. Les [conditions] du vendeur s’appliquent.

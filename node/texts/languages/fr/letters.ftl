@@ -28,6 +28,7 @@ letter-off-words = Message de l’organisateur : { $reason }
 letter-refunded = Votre remboursement : { $title }
 letter-refund-words = Nous remboursons { $amount } sur votre moyen de paiement d’origine. Cela peut prendre quelques jours.
 email-refund-sum = Le remboursement total est de { $amount }.
+email-donation-refunded = Votre don ({ $name }) est également remboursé : { $amount }. Le reçu fiscal de ce don ne vaut plus pour ce montant.
 email-refund-source = Sur votre paiement pour la réservation { $number } :
 letter-refund-held = La somme de { $amount } vous est due. Le remboursement attend que votre banque ait tranché le litige sur ce paiement. Si elle vous rend l’argent, nous ne le versons pas une seconde fois.
 letter-refund-dropped = Votre remboursement de { $amount } est compensé par une somme qui vous a déjà été rendue. Votre réservation indique l’éventuel reste.

@@ -142,6 +142,7 @@ keep-them = Manter
 keep-all = Manter todos
 which-tickets = Quais ingressos?
 cancel-line = { $kind }, pago { $price }, você recebe { $refund }
+cancel-with-last-ticket = { $name } (reembolso com o último ingresso)
 booking-inherited-extras = Também faz parte desta compra
 see-what-comes-back = Conferir reembolso
 sold-by = Vendido por { $seller }. Aplicam-se os [termos] do vendedor.

@@ -28,6 +28,7 @@ letter-off-words = O organizador informa: { $reason }
 letter-refunded = Seu reembolso: { $title }
 letter-refund-words = Estamos reembolsando { $amount } na forma de pagamento original. Pode levar alguns dias.
 email-refund-sum = O reembolso total é de { $amount }.
+email-donation-refunded = Sua doação ({ $name }) também é reembolsada: { $amount }. O comprovante fiscal da doação deixa de valer para esse valor.
 email-refund-source = Do seu pagamento do pedido { $number }:
 letter-refund-held = Você tem { $amount } a receber. O reembolso aguarda a decisão do seu banco sobre a contestação deste pagamento. Se o banco devolver o dinheiro, não o enviaremos de novo.
 letter-refund-dropped = Seu reembolso de { $amount } foi compensado com dinheiro que já foi devolvido a você. Seu pedido mostra o restante, se houver.
