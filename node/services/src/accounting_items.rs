@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use futures_util::future::join_all;
 use jiff::civil::Date;
 use marquee_cluster::queries::journal_items::{DonationEntry, DonationsQuery, TicketRevenueQuery};
-use marquee_cluster::replica::Failure;
+use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::accounting::TicketRevenue;
 use marquee_ledger::{Currency, EventId, OrganizationId};
@@ -62,6 +62,12 @@ pub struct EventTicketRevenue {
 type RevenueByEvent = BTreeMap<(EventId, Currency), TicketRevenue>;
 
 impl Donations {
+    /// Selects all of a seller's donations. It checks no permission, so no route may call it.
+    #[must_use]
+    pub fn of_seller(replica: &Replica, seller: OrganizationId) -> Self {
+        Self(Books::of_seller(replica, seller))
+    }
+
     /// Selects an organization's donations at one venue or at all. A closed `period` replaces the days.
     ///
     /// # Errors

@@ -120,7 +120,11 @@ impl KeyFile {
         let explain = |error: io::Error| {
             let is_missing = error.kind() == io::ErrorKind::NotFound;
             if is_missing {
-                io::Error::new(error.kind(), "no such directory; create it first")
+                let directory = path.parent().unwrap_or(&path).display();
+                io::Error::new(
+                    error.kind(),
+                    format!("the directory {directory} does not exist; create it first"),
+                )
             } else {
                 error
             }
@@ -417,7 +421,7 @@ mod tests {
     fn a_key_in_a_missing_directory_names_the_remedy() {
         let folder = tempfile::tempdir().unwrap();
         let error = KeyFile::read_or_generate(folder.path().join("missing/backup.key")).err().unwrap();
-        assert!(error.to_string().contains("no such directory; create it first"), "{error}");
+        assert!(error.to_string().contains("missing does not exist; create it first"), "{error}");
     }
 
     fn header_record() -> BackupRecord {

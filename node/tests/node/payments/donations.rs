@@ -17,7 +17,7 @@ use crate::web::pages::body_text;
 const NOTE: &str = "No goods <or> services were provided.";
 
 /// Adds a performance with seats for $45.00, of which $7.50 is tax, a fee of $4.00 and a donation. Returns its id.
-async fn add_benefit(show: &SalesFixture, day: u8) -> String {
+pub(crate) async fn add_benefit(show: &SalesFixture, day: u8) -> String {
     let fields = json!({
         "starts_at": format!("2099-12-{day:02}T19:30"), "tax": {"rate_percent": "20"},
         "fees": [{"name": "Handling", "per": "order", "amount": 400}],

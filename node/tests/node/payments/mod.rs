@@ -5,7 +5,7 @@ mod bank_transfers;
 mod basket_money;
 mod daily_summary;
 mod declined_payments;
-mod donations;
+pub(crate) mod donations;
 pub(crate) mod gateway_changes;
 mod gateway_jobs;
 mod invoices;

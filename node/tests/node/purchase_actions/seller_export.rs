@@ -66,6 +66,9 @@ async fn every_exported_code_admits_its_ticket_and_the_first_is_on_the_pdf() {
         }
     }
     assert_eq!(row_of(&single.items[0].tickets[1])["other_barcodes"], before_rescheduling);
+    let first = &row_of(&series.items[0].tickets[1])["purchase_number"];
+    assert_eq!(row_of(&series.items[1].tickets[1])["purchase_number"], *first);
+    assert_ne!(row_of(&series.items[1].tickets[1])["order"], *first);
     assert_eq!(row_of(&imported.items[0].tickets[1])["old_barcode"], old_barcode(imported.buyer(), 1));
 
     let subscribers = export.table("subscribers.csv");

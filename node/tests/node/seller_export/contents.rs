@@ -17,6 +17,7 @@ use crate::fixtures::sales_fixture::{
 };
 use crate::gift_cards::sales::offer;
 use crate::gift_cards::spending::{import, issue, venue};
+use crate::payments::donations::add_benefit;
 use crate::selling::order_imports::{order_of, upload};
 
 /// Schedules an event of [`STRANGER`] in the fixture's hall.
@@ -206,9 +207,10 @@ async fn tickets_import_into_an_empty_installation_with_their_seats_and_buyers()
 async fn a_buyer_whose_erasure_waits_for_a_payment_is_left_out() {
     let show = Box::pin(SalesFixture::open()).await;
     name_seller(&show, ORGANIZER, "Riverside Ltd").await;
+    let performance = add_benefit(&show, 5).await;
     let (office, _organizer, clerk) = open_till(&show).await;
     let sale = json!({
-        "performance_id": show.performance, "selection": {"best_available": {"quantity": 1}},
+        "performance_id": performance, "selection": {"best_available": {"quantity": 1}}, "donation": 1_000,
         "name": "Erasemark", "email": "erasemark@example.com", "contact": {"note": "Call Erasemark"},
     });
     let trade = json!({"sale": sale, "tender": "invoice", "note": "School, 1 Main St"});
@@ -223,6 +225,7 @@ async fn a_buyer_whose_erasure_waits_for_a_payment_is_left_out() {
 
     let export = backup.export(ORGANIZER).await;
     assert_eq!(export.table("orders.csv").len(), 1);
+    assert_eq!(columns(&export.table("donations.csv"), ["cause", "amount"]), [["New roof", "10.00"]]);
     assert!(!all_text(&export).to_lowercase().contains("erasemark"));
 }
 

@@ -8,14 +8,14 @@ use marquee_http::extract::Query;
 use marquee_http::selling::accounting::{PeriodChoice, VenueChoice};
 use marquee_ledger::BookingNumber;
 use marquee_services::accounting::JournalCursor;
-use marquee_services::accounting_items::Donations;
+use marquee_services::accounting_items::{DonationPage, Donations};
 use marquee_services::report_params::ReportPeriod;
 use marquee_services::settlement::local_date;
 
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::reports::spreadsheet::{Cell, Format, ROW_BATCH_SIZE, Row, Spreadsheet};
 
-const DONATIONS: Spreadsheet = Spreadsheet {
+pub(in crate::organizer) const DONATIONS: Spreadsheet = Spreadsheet {
     name: "donations",
     columns: &[
         "date",
@@ -51,6 +51,11 @@ pub(in crate::organizer) async fn export_donations(
 async fn next_batch(progress: Progress) -> Result<Option<(Vec<Row>, Progress)>, Problem> {
     let Some((donations, cursor)) = progress else { return Ok(None) };
     let Some(page) = donations.page(cursor, ROW_BATCH_SIZE).await? else { return Ok(None) };
+    let next = page.next;
+    Ok(Some((page_rows(page), next.is_some().then_some((donations, next)))))
+}
+
+pub(in crate::organizer) fn page_rows(page: DonationPage) -> Vec<Row> {
     let rows = page.entries.into_iter().map(|entry| {
         vec![
             Cell::Text(local_date(entry.at_ms, &page.venue.zone).to_string()),
@@ -66,5 +71,5 @@ async fn next_batch(progress: Progress) -> Result<Option<(Vec<Row>, Progress)>, 
             Cell::Money(entry.change.booked, entry.currency),
         ]
     });
-    Ok(Some((rows.collect(), page.next.is_some().then_some((donations, page.next)))))
+    rows.collect()
 }

@@ -1,12 +1,13 @@
-//! The journal and the documents, as in the back office's downloads.
+//! The journal, the donations and the documents, as in the back office's downloads.
 
 use marquee_cluster::payment_mode::PaymentMode;
 use marquee_http::selling::document_pdf::{document_file_name, render_with_details};
+use marquee_services::accounting_items::Donations;
 use marquee_state::directory::DIRECTORY_GROUP;
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
 use super::{BATCH_SIZE, ExportError, SellerExport};
-use crate::organizer::books::{documents, journal_export};
+use crate::organizer::books::{documents, donations, journal_export};
 use crate::organizer::reports::spreadsheet::{Cell, Row};
 
 /// The columns that a host keeps of the money that it handled for a guest. The others describe the guest's sale.
@@ -40,6 +41,30 @@ pub(super) async fn write_journal(export: &SellerExport<'_>) -> Result<(), Expor
         }
         table.write(&rows)?;
         cursor = next;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    table.finish()
+}
+
+pub(super) async fn write_donations(export: &SellerExport<'_>) -> Result<(), ExportError> {
+    let mut table = export.folder.table("donations.csv", donations::DONATIONS.columns)?;
+    let list = Donations::of_seller(export.selling.replica(), export.seller);
+    let mut cursor = None;
+    while let Some(mut page) = list.page(cursor, BATCH_SIZE).await? {
+        let state = export.owner_of(page.venue.id.partition())?.snapshot()?;
+        let ledger = state.ledger()?;
+        for entry in &mut page.entries {
+            if let Some(order) = ledger.order(entry.order)?
+                && ledger.is_erasure_requested(&order)?
+            {
+                entry.donor.clear();
+                entry.donor_email.clear();
+            }
+        }
+        cursor = page.next;
+        table.write(&donations::page_rows(page))?;
         if cursor.is_none() {
             break;
         }

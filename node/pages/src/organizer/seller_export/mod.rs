@@ -98,6 +98,7 @@ impl<'e> SellerExport<'e> {
         subscribers::write(self)?;
         cards::write(self, &mut summary)?;
         books::write_journal(self).await?;
+        books::write_donations(self).await?;
         books::write_documents(self).await?;
         Ok(summary)
     }

@@ -44,6 +44,7 @@ const TICKET_COLUMNS: &[&str] = &[
     "attendee",
     "ticket_id",
     "booking_id",
+    "purchase_number",
 ];
 
 /// The data that the tickets of one performance share.
@@ -151,6 +152,7 @@ impl<'t> TicketRows<'t> {
             row.push(Cell::text(exported.attendees.ticket_name(order, position)));
             row.push(Cell::text(id.to_string()));
             row.push(Cell::text(order.id.to_string()));
+            row.push(Cell::text(BookingNumber::from(order.purchase_id()).to_string()));
             rows.push(row);
         }
         Ok(rows)
