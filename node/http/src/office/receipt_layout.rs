@@ -12,7 +12,7 @@ use marquee_texts::Texts;
 
 use super::bookings::{OfficeSeat, buyer_credentials};
 use super::devices::configured_devices;
-use super::order_lines::ReceiptTax;
+use super::order_lines::{ReceiptItem, ReceiptTax};
 use super::receipts::{ReceiptLinesBody, ReceiptTickets, TillBasketBody, TillReceiptBody, load_receipt};
 use super::vouchers::{card_payment_lines, card_voucher, move_series_tickets};
 use crate::api::start_text::format_start;
@@ -90,6 +90,20 @@ fn difference_line(
     Ok(Some((key, difference)))
 }
 
+/// Returns the seller's text for a donation among the sold items.
+fn donation_note_lines(
+    app: &App,
+    till: TillId,
+    sold: &ReceiptLinesBody,
+) -> Result<Vec<PrintoutLine>, Problem> {
+    if !sold.items.iter().any(ReceiptItem::is_donation) {
+        return Ok(Vec::new());
+    }
+    let order = read_ledger(&app.replica, |ledger| ledger.office_order(till.office(), sold.booking_id))?;
+    let note = order.map(|order| app.selling.donation_note(&order)).unwrap_or_default();
+    Ok(note.lines().map(|line| PrintoutLine::Text(line.to_owned())).collect())
+}
+
 /// Names the seller of a receipt's tickets. A return and a sale on one receipt can have two.
 fn seller_names(app: &App, till: TillId, receipt: &Receipt) -> Result<String, Problem> {
     let mut names = Vec::new();
@@ -151,6 +165,9 @@ fn layout_receipt(
         }
         lines.push(pair("printed-booking", traded.booking_number.clone()));
         lines.extend(item_lines(traded, sign, is_comp, receipt.currency, texts));
+        if sign > 0 {
+            lines.extend(donation_note_lines(app, till, traded)?);
+        }
         lines.extend(difference_line(app, till, traded)?.map(|(key, amount)| pair(key, money(amount))));
         lines.extend((traded.used > 0).then(|| pair("slip-used", traded.used.to_string())));
         lines.extend(tax_lines(&traded.tax, sign, receipt.currency, texts));

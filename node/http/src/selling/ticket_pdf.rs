@@ -237,6 +237,9 @@ pub(crate) fn build_ticket_sheet(
     let night = late_show_label(texts, &day, &start).map(|night| format!(" ({night})")).unwrap_or_default();
     let doors = format_door_time(texts, &showing);
     let zone = Some(texts.with("local-time", "city", &showing.venue.facts.city));
+    // The next line says "local time", so a zone without an abbreviation does not repeat it.
+    let abbreviation =
+        if start.zone == texts.t("time-at-venue") { String::new() } else { format!(" {}", start.zone) };
     let (hall_name, venue) = (distinct_hall_name(&showing), format_venue(&showing));
     let title = &showing.event.facts.title;
     let refund = format_order_refund_terms(texts, order, when, app.now_ms());
@@ -284,7 +287,7 @@ pub(crate) fn build_ticket_sheet(
         title: texts.with("printed-title", "title", title),
         language: texts.tag().to_owned(),
         event: crate::api::display_text::title_with_formats(texts, &showing),
-        when: format!("{}, {} {}{night}", start.date, start.time, start.zone),
+        when: format!("{}, {}{abbreviation}{night}", start.date, start.time),
         when_more: [doors, zone].into_iter().flatten().collect::<Vec<_>>().join(" "),
         place: if hall_name.is_empty() { venue } else { format!("{hall_name}, {venue}") },
         address: calendar::format_street_address(&showing.venue.facts),

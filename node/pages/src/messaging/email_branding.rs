@@ -10,6 +10,8 @@ use marquee_services::organizations::storefronts::storefront_path;
 use marquee_services::selling::PerformanceDetails;
 use marquee_texts::Texts;
 
+use super::labels::labeled_below;
+
 const DEFAULT_COLOR: Color = Color([0x9c, 0x1c, 0x3c]);
 
 pub(crate) struct EmailBranding {
@@ -67,9 +69,9 @@ impl EmailBranding {
         self.brand.dark_color().map_or(DEFAULT_COLOR, Color)
     }
 
-    pub(super) fn plain_text(&self) -> String {
+    pub(super) fn plain_text(&self, texts: Texts) -> String {
         let mut lines = vec![self.legal_seller.clone()];
-        lines.extend(self.links.iter().map(|(label, url)| format!("{label}:\n{url}")));
+        lines.extend(self.links.iter().map(|(label, url)| labeled_below(texts, label, url)));
         lines.join("\n")
     }
 }

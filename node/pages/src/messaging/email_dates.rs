@@ -7,6 +7,8 @@ use marquee_http::api::start_text::format_start;
 use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails, PurchaseItem};
 use marquee_texts::Texts;
 
+use super::labels::labeled_below;
+
 #[derive(Default)]
 pub(crate) struct EmailDates {
     /// The package's name.
@@ -91,8 +93,8 @@ impl EmailDates {
     }
 
     /// Renders the list as paragraphs of plain text.
-    pub(super) fn plain_text(&self) -> Vec<String> {
-        let note = |note: &VisitorNote| format!("{}:\n{}", note.label, note.text);
+    pub(super) fn plain_text(&self, texts: Texts) -> Vec<String> {
+        let note = |note: &VisitorNote| labeled_below(texts, &note.label, &note.text);
         let mut parts = vec![self.heading.iter().chain(&self.header).cloned().collect::<Vec<_>>()];
         for block in &self.blocks {
             let mut lines = vec![block.heading.clone()];

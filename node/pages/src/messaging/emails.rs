@@ -38,6 +38,7 @@ use crate::messaging::customer_email::compose_email_confirmation;
 use crate::messaging::email_branding::EmailBranding;
 use crate::messaging::email_dates::{EmailDates, format_date, format_item};
 use crate::messaging::embedded_tickets::EmbeddedTicket;
+use crate::messaging::labels::labeled_below;
 use crate::messaging::payment_link::compose_payment_link;
 use crate::messaging::receipt::{EmailArtwork, EmailReceipt};
 use crate::messaging::renewal_emails::compose_renewal;
@@ -584,16 +585,18 @@ impl EmailContent {
 
     /// Renders the plain-text part.
     fn render_plain_text(&self, branding: &EmailBranding) -> String {
+        let texts = Texts::for_tag(self.language);
         let fact = |EmailListItem { words, link }: &EmailListItem| match link {
             Some(link) => format!("{words}\n{link}"),
             None => words.clone(),
         };
         let facts = self.facts.iter().map(fact).collect::<Vec<_>>().join("\n");
-        let mut body = [self.paragraphs.clone(), self.dates.plain_text()];
+        let mut body = [self.paragraphs.clone(), self.dates.plain_text(texts)];
         if self.starts_with_dates {
             body.reverse();
         }
-        let action = self.action.iter().chain(&self.instead).map(|(words, link)| format!("{words}:\n{link}"));
+        let action =
+            self.action.iter().chain(&self.instead).map(|(words, link)| labeled_below(texts, words, link));
         let parts = branding
             .test_notice
             .iter()
@@ -602,9 +605,9 @@ impl EmailContent {
             .chain(body.concat())
             .chain([facts])
             .chain(action)
-            .chain(self.receipt.iter().map(|receipt| receipt.plain_text()))
-            .chain([branding.plain_text(), format!("-- \n{}", self.foot)])
-            .chain(self.unsubscribe.iter().map(|link| format!("{}:\n{link}", self.unsubscribe_label())));
+            .chain(self.receipt.iter().map(|receipt| receipt.plain_text(texts)))
+            .chain([branding.plain_text(texts), format!("-- \n{}", self.foot)])
+            .chain(self.unsubscribe.iter().map(|link| labeled_below(texts, &self.unsubscribe_label(), link)));
         parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n") + "\n"
     }
 }

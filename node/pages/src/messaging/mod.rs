@@ -6,6 +6,7 @@ pub(crate) mod email_dates;
 pub mod emails;
 mod embedded_tickets;
 mod gift_card_refunds;
+mod labels;
 pub(crate) mod notifications;
 pub(crate) mod optional_emails;
 pub(crate) mod order_emails;

@@ -17,6 +17,7 @@ use marquee_texts::Texts;
 
 use crate::messaging::email_dates::format_item;
 use crate::messaging::emails::MessageComposer;
+use crate::messaging::labels::{labeled, labeled_below};
 use crate::messaging::purchase_emails::main_order;
 use crate::selling::booking::describe_payment;
 use crate::selling::donations::donation_note_lines;
@@ -51,13 +52,13 @@ pub(crate) struct EmailArtwork {
 }
 
 impl EmailReceipt {
-    pub(crate) fn plain_text(&self) -> String {
+    pub(crate) fn plain_text(&self, texts: Texts) -> String {
         let rows = self.rows.iter().chain([&self.total]).chain(&self.included);
         let mut lines = vec![self.heading.clone()];
-        lines.extend(rows.map(|row| format!("{}: {}", row.label, row.amount)));
+        lines.extend(rows.map(|row| labeled(texts, &row.label, &row.amount)));
         lines.push(String::new());
         lines.extend(self.notes.iter().cloned());
-        lines.extend(self.document.iter().map(|(label, link)| format!("{label}:\n{link}")));
+        lines.extend(self.document.iter().map(|(label, link)| labeled_below(texts, label, link)));
         lines.join("\n")
     }
 }
@@ -90,7 +91,7 @@ impl MessageComposer {
             let name = if is_title_repeated { format_item(texts, item) } else { title.clone() };
             for mut row in ticket_rows(texts, item, &hall) {
                 if purchase.items.len() > 1 && item.date.is_some() {
-                    row.label = format!("{name}: {}", row.label);
+                    row.label = labeled(texts, &name, &row.label);
                 }
                 rows.push(row);
             }

@@ -83,7 +83,13 @@ fn list_dates(app: &App, texts: Texts, offer: &RenewalOffer) -> Result<EmailDate
     if !header.is_empty() {
         let fees = highest_order_fees(texts, &package.dates);
         let label = texts.t(if fees.is_some() { "email-total-before-fee" } else { "total" });
-        header.push(format!("{label}: {}", texts.money(total, package.offer.package.currency)));
+        header.push(texts.with2(
+            "labeled-value",
+            "label",
+            label,
+            "value",
+            texts.money(total, package.offer.package.currency),
+        ));
         header.extend(fees);
     }
     let blocks = package.dates.iter().map(|date| DateBlock {

@@ -13,6 +13,7 @@ use marquee_ledger::{Hold, HoldId};
 use marquee_services::office::read_ledger;
 use marquee_state::catalog::entity::Performance;
 use marquee_state::sanitize::normalize_promo_code;
+use marquee_texts::currency::decimal_places;
 use marquee_texts::{FormattedTime, Texts};
 
 use super::basket::{Basket, BasketLine, format_holds};
@@ -305,6 +306,9 @@ impl DonationView {
             form.field("own_donation").to_owned()
         } else if amounts.iter().any(|amount| amount.is_selected) {
             String::new()
+        } else if decimal_places(currency.code()) < 3 && texts.decimal(0.5, 1).contains(',') {
+            // A comma before three digits would be rejected as a thousands separator.
+            format_decimal(given, currency).replace('.', ",")
         } else {
             format_decimal(given, currency)
         };

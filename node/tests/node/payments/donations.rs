@@ -181,5 +181,11 @@ async fn open_balances_download_with_the_sign_of_their_debtor() {
     let paid = as_seller(&show, "POST", &payments, json!({"amount": 5_000, "reason": "Statement 7"})).await;
     assert_eq!(paid.status, 200, "{paid:?}");
     assert_eq!(download(&show, &file, &columns).await, ["Ada Harbour Lights manual -5.00"]);
+
+    let sale =
+        json!({"performance_id": add_benefit(&show, 5).await, "selection": selection, "donation": 500});
+    let receipt = clerk.post(&till_path(office, "/trades"), json!({"sale": sale, "tender": "cash"})).await;
+    let slip = till_path(office, &format!("/receipts/{}/print.pdf", receipt["number"]));
+    assert!(pdf_text(&clerk.send("GET", &slip, Value::Null).await).contains("No goods"));
     show.close().await;
 }
