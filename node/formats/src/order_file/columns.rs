@@ -65,6 +65,7 @@ fields! {
     Consent "consent" "consent marketingconsent newsletter einwilligung consentimiento",
     Phone "phone" "phone phonenumber phoneno telephone telephonenumber tel phone1 primaryphone homephone dayphone \
         daytimephone cellphone cell mobile mobilephone mobilenumber eveningphone workphone businessphone phone2 phone3 \
+        hometel hometelephone daytel daytimetel mobiletel mobiletelephone eveningtel worktel worktelephone \
         telefon telefonnummer telefon1 telefonprivat festnetz mobil mobiltelefon mobilnummer handy handynummer telefon2 \
         telefono numerodetelefono telefono1 telefonofijo movil telefonomovil celular telefono2",
     // The further columns of a field take its next unused column names.

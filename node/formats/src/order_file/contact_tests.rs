@@ -46,6 +46,8 @@ fn further_columns_are_joined_unless_the_seller_chose_otherwise() {
     let chosen = [("phone", ""), ("note", "Comments"), ("note_2", "")];
     assert_eq!(read(&chosen), ContactInput::filled("", "", "Donor"));
     assert_eq!(read_row("Home Phone,Cell Phone\n,555-0101", "US", &[]).0.phone.unwrap(), "555-0101");
+    let british = read_row("Home Tel,Mobile Tel,Work Tel\n555-0100,555-0101,555-0102", "US", &[]).0;
+    assert_eq!(british.phone.unwrap(), "555-0100, 555-0101, 555-0102");
 }
 
 #[test]

@@ -319,7 +319,11 @@ fn details(marker: &str) -> Value {
 }
 
 /// Adds a family with one e-mail address, namesakes without one, and subscribers of whom one has another payer.
-async fn add_people(show: &SalesFixture, seller: &OfficeClient, clerk: &OfficeClient) -> Vec<Person> {
+async fn add_people<'s>(
+    show: &'s SalesFixture,
+    seller: &OfficeClient,
+    clerk: &OfficeClient,
+) -> (Vec<Person>, Season<'s>, String) {
     let mut people = Vec::new();
     for (marker, name, email) in [
         ("mother", "Kim mothername", Some("family@example.com")),
@@ -362,7 +366,7 @@ async fn add_people(show: &SalesFixture, seller: &OfficeClient, clerk: &OfficeCl
     let booked =
         renewals["items"].as_array().unwrap().iter().find_map(|renewal| renewal["booking_id"].as_str());
     people.push(Person::of_booking("uncle", booked.unwrap_or_else(|| panic!("{paid:?}")).to_owned()));
-    people
+    (people, season, package)
 }
 
 /// Pays a subscriber's renewal as `ada@example.com`.
@@ -381,7 +385,7 @@ async fn renew_for(show: &SalesFixture, package: &str, renewal: &str) -> TestRes
 async fn each_persons_details_are_only_on_their_page_and_download_until_they_are_erased() {
     let show = SalesFixture::with_fast_hashing().await;
     let (_office, seller, clerk) = open_till(&show).await;
-    let mut people = Box::pin(add_people(&show, &seller, &clerk)).await;
+    let (mut people, season, package) = Box::pin(add_people(&show, &seller, &clerk)).await;
     let mut staff = organizer_browser(&show.house);
     while let Some(erased) = people.last() {
         for person in &people {
@@ -419,6 +423,9 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
     }
     wait_until_erased(&show, &["namesake", "family@example.com"]).await;
     assert_eq!(seller.get("customers").await["items"][0]["email"], "ada@example.com");
+    let preview = season.import(&package, "dry_run=true", "Name;Row;Seat\nKim unclename;B;1\n").await;
+    assert_eq!(preview["counts"]["new"], 0, "{preview}");
+    assert!(expect_str(&preview["errors"][0]["detail"]).contains("already renewed"), "{preview}");
     wait_for_audit_entries(&show).await;
     let log = seller.get(&organization("audit-log?limit=100")).await.to_string();
     assert_eq!((log.matches("customers.erasure").count(), log.matches("data.export").count()), (6, 21));

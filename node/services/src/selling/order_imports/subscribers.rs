@@ -42,6 +42,15 @@ pub async fn import_subscriber_file(
             renewal.seats.iter().map(|seat| seat.0).filter(|seat| matches!(seat, SeatOrArea::Seat(_))),
         );
     }
+    // An erasure deletes the renewal but not the subscription, whose seats therefore keep an old file's row out.
+    let mut renewed = BTreeSet::new();
+    for subscription in
+        packages::list_subscriptions(context, id).await?.iter().filter(|known| known.is_renewed)
+    {
+        renewed.extend(
+            subscription.seats.iter().map(|seat| seat.0).filter(|seat| matches!(seat, SeatOrArea::Seat(_))),
+        );
+    }
     let mut report = report;
     let mut new = Vec::new();
     let mut ids = BTreeSet::new();
@@ -57,6 +66,10 @@ pub async fn import_subscriber_file(
         } else if subscriber.seats.iter().any(|seat| kept.contains(&seat.0)) {
             let detail = "one of this subscriber's seats belongs to another renewal: release that first, or correct its \
                 customer's name and e-mail address";
+            report.add_error(line, "seat", detail.to_owned());
+        } else if subscriber.seats.iter().any(|seat| renewed.contains(&seat.0)) {
+            let detail = "one of this subscriber's seats was already renewed: remove the row if they have renewed or \
+                were erased, or else give them another seat";
             report.add_error(line, "seat", detail.to_owned());
         } else {
             context.locale().tag().clone_into(&mut subscriber.buyer.language);
