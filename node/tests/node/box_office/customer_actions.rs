@@ -387,6 +387,11 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
     let (_office, seller, clerk) = open_till(&show).await;
     let (mut people, season, package) = Box::pin(add_people(&show, &seller, &clerk)).await;
     let mut staff = organizer_browser(&show.house);
+    for (name, count) in [("mothername", 1), ("daughtername", 0), ("namesake", 2), ("waitingname", 1)] {
+        let found = staff.get(&format!("/organizer/customers?q={name}")).await;
+        let links = body_text(&found).matches("customer-match\"><span class=\"breakable\"><a ").count();
+        assert_eq!(links, count, "{name}");
+    }
     while let Some(erased) = people.last() {
         for person in &people {
             let page = staff.get(&person.page).await;

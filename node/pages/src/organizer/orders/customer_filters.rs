@@ -72,6 +72,13 @@ impl CustomerQuery {
         form
     }
 
+    /// Returns the search text, unless it is empty or a filter is set.
+    pub(super) fn unfiltered_search(&self, params: &AudienceParams) -> Option<String> {
+        let values = self.named_values(params);
+        let [("q", words)] = values.as_slice() else { return None };
+        Some(truncate_search(words.trim())).filter(|words| !words.is_empty())
+    }
+
     /// Returns the search and the filters as the start of a query string, with `&` after each.
     pub(super) fn encode(&self, params: &AudienceParams) -> String {
         self.named_values(params).into_iter().map(|(name, value)| encode_param(name, value)).collect()

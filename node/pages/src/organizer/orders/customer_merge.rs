@@ -2,6 +2,7 @@
 
 use askama::Template;
 use axum::response::Response;
+use marquee_cluster::queries::customer_lookup::CustomerMatch;
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::Query;
 use marquee_http::selling::customer_actions::CustomerReference;
@@ -45,11 +46,11 @@ struct MergePage {
     other: Option<OtherCustomer>,
 }
 
-struct MatchRow {
+pub(super) struct MatchRow {
     reference: String,
-    name: String,
+    pub(super) name: String,
     /// The e-mail address, phone number and postal address, which tell namesakes apart.
-    details: String,
+    pub(super) details: String,
 }
 
 struct OtherCustomer {
@@ -139,21 +140,24 @@ async fn render(
     } else if !page.words.is_empty() {
         let (matches, gaps) =
             customer_actions::find_other_customers(&context, &customer, page.words.clone(), is_move).await;
-        let rows = matches.into_iter().map(|found| {
-            let address = found.contact.address.text.replace('\n', ", ");
-            let mut details = vec![found.email.as_str(), found.contact.phone.text.as_str(), address.as_str()];
-            details.retain(|text| !text.is_empty());
-            MatchRow {
-                reference: format_pick(found.customer),
-                details: details.join(" · "),
-                name: if found.name.is_empty() { found.email.clone() } else { found.name.clone() },
-            }
-        });
-        page.matches = Some(rows.collect());
+        page.matches = Some(matches.iter().map(MatchRow::new).collect());
         page.gaps = gaps;
     }
     let Some(problem) = problem else { return organizer.render(&page) };
     organizer.reject(problem, |problem| Ok(MergePage { problem: Some(ProblemView::new(&problem)), ..page }))
+}
+
+impl MatchRow {
+    pub(super) fn new(found: &CustomerMatch) -> Self {
+        let address = found.contact.address.text.replace('\n', ", ");
+        let mut details = vec![found.email.as_str(), found.contact.phone.text.as_str(), address.as_str()];
+        details.retain(|text| !text.is_empty());
+        Self {
+            reference: format_pick(found.customer),
+            details: details.join(" · "),
+            name: if found.name.is_empty() { found.email.clone() } else { found.name.clone() },
+        }
+    }
 }
 
 impl MergePage {

@@ -10,11 +10,14 @@ use marquee_cluster::queries::listed_details::ListedDetails;
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_http::extract::{Pagination, Query, encode_cursor};
 use marquee_http::{Problem, kinds};
+use marquee_services::selling::customer_actions::find_unlisted_customers;
 use marquee_services::selling::reports::audiences::AudienceParams;
 use marquee_services::selling::reports::customers::Customer;
 use marquee_texts::FormattedTime;
 
+use super::customer::customer_path;
 use super::customer_filters::CustomerQuery;
+use super::customer_merge::MatchRow;
 use super::order_filters::OrderFilterForm;
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::localizer::Localizer;
@@ -56,6 +59,8 @@ struct CustomersPage {
     /// The number of customers if all are on this page, or else a description of the page.
     lead: String,
     rows: Vec<CustomerRow>,
+    /// The matching people who have no row, each with the path of their page if they have one.
+    unlisted: Vec<(MatchRow, Option<String>)>,
     next: Option<String>,
     gaps: Gaps,
 }
@@ -93,15 +98,26 @@ pub(in crate::organizer) async fn list_customers(
         query: query.encode(&params),
         lead: String::new(),
         rows: Vec::new(),
+        unlisted: Vec::new(),
         next: None,
         gaps: Gaps::default(),
     };
     match query.scan(&organizer, &params) {
         Ok(_) if page.form.event_choices.is_some() => {}
         Ok(mut scan) => {
-            let list = scan.page(after, PAGE_SIZE).await;
+            let mut list = scan.page(after, PAGE_SIZE).await;
+            if let Some(words) = query.unfiltered_search(&params).filter(|_words| after.is_none()) {
+                let context = organizer.context();
+                let (found, gaps) =
+                    find_unlisted_customers(&context, &organizer.grant, words, &list.customers).await;
+                for (found, record) in found {
+                    page.unlisted.push((MatchRow::new(&found), record.map(customer_path)));
+                }
+                list.gaps.merge(gaps);
+            }
+            let count = list.customers.len() + page.unlisted.len();
             page.lead = match (after, list.next) {
-                (None, None) => localizer.count("customers-count", list.customers.len() as u64),
+                (None, None) => localizer.count("customers-count", count as u64),
                 (_, Some(_)) if list.customers.len() < PAGE_SIZE => localizer.t("customers-unfinished"),
                 (Some(_), None) if list.customers.is_empty() => localizer.t("customers-no-more"),
                 _ => localizer.t("customers-sorted"),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use marquee_cluster::audit_notes;
-use marquee_cluster::queries::customer_lookup::{CustomerMatch, CustomerSearchQuery, FindPersonQuery};
+use marquee_cluster::queries::customer_lookup::{CustomerMatch, FindPersonQuery};
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::replica::Replica;
 use marquee_compile_once::compile_once;
@@ -14,6 +14,7 @@ use marquee_ledger::customers::{
 };
 use marquee_ledger::{CustomerId, RequestKey};
 
+use super::search::{find_matches, keep_first_people};
 use super::{load_managed_customer, require_complete, submit, succeed_if_repeated};
 use crate::office::customer_picks::format_pick;
 use crate::selling::contacts::{CustomerProfile, NamedCustomer};
@@ -27,8 +28,6 @@ pub const MERGE_FIELDS: [(&str, CustomerField); 5] = [
     ("address", CustomerField::Address),
     ("note", CustomerField::Note),
 ];
-/// The most results of a search. A longer search text finds the others.
-const MATCHES_MAX: usize = 20;
 
 /// Parses a customer's id, a booking's id, or the ids of a package and a renewal with a dot between them.
 #[must_use]
@@ -54,15 +53,10 @@ pub async fn find_other_customers(
     let venues =
         if is_same_venue { vec![own] } else { context.selling().customer_selection(&customer.grant).venues };
     let selection = Selection::new(Some(customer.grant.organization), venues);
-    let (groups, gaps) = context.replica().query_index(&selection, CustomerSearchQuery::new(text)).await;
-    let mut matches: Vec<CustomerMatch> = groups.into_iter().flatten().collect();
+    let (mut matches, gaps) = find_matches(context, &selection, text).await;
     matches.sort_by_key(|found| (found.is_similar, found.venue() != own));
-    let mut seen = BTreeSet::new();
-    matches.retain(|found| {
-        !customer.is_named_by(found.customer)
-            && (found.email.is_empty() || seen.insert((found.email.clone(), found.name.to_lowercase())))
-    });
-    matches.truncate(MATCHES_MAX);
+    matches.retain(|found| !customer.is_named_by(found.customer));
+    keep_first_people(&mut matches);
     (matches, gaps)
 }
 

@@ -7,6 +7,7 @@ mod email_change;
 mod erasure;
 mod export;
 mod merging;
+mod search;
 
 use std::collections::BTreeSet;
 
@@ -34,6 +35,7 @@ pub use self::export::{CustomerExport, export_customer};
 pub use self::merging::{
     MERGE_FIELDS, find_other_customers, load_other_customer, merge_customers, move_record, parse_reference,
 };
+pub use self::search::find_unlisted_customers;
 use super::contacts::{CustomerProfile, NamedCustomer, correct_contact, load_customer};
 use super::use_cases::{NAME_CHARS_MAX, validate_line};
 use crate::{Problem, RequestContext, kinds};
