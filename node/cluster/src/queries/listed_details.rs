@@ -24,8 +24,8 @@ use crate::replica::{Failure, Replica, Snapshot};
 pub struct ListedDetails {
     /// The newest details of the last purchase's buyer.
     pub contact: ContactDetails,
-    /// The time and order of the latest grant of consent that is still stored. `None` below feature level 22.
-    grant: Option<(u64, OrderId)>,
+    /// The time, order and buyer's name of the latest grant of consent that is still stored. `None` below feature level 22.
+    grant: Option<(u64, OrderId, String)>,
 }
 
 /// Identifies the buyers of those orders that a group has, in the same sequence.
@@ -46,7 +46,13 @@ impl ListedDetails {
     /// Returns the order with which a customer who has consent last gave it. A withdrawal names it after an erasure.
     #[must_use]
     pub fn consent_order(&self, customer: &Customer) -> Option<OrderId> {
-        self.grant.filter(|_grant| customer.has_consent()).map(|(_at_ms, order)| order)
+        self.grant.as_ref().filter(|_grant| customer.has_consent()).map(|grant| grant.1)
+    }
+
+    /// Returns the buyer's name on that order. It differs from the row's if people share the e-mail address.
+    #[must_use]
+    pub fn consent_name(&self, customer: &Customer) -> Option<String> {
+        self.grant.as_ref().filter(|_grant| customer.has_consent()).map(|grant| grant.2.clone())
     }
 }
 
@@ -82,18 +88,19 @@ impl IndexQuery for ListedDetailsQuery {
         let mut all = Vec::new();
         for (email, person) in self.0 {
             let records = person.map(|person| person.read_details(selection, index, state)).transpose()?;
-            let grant = index.latest_choice(&reader.scopes, &email, true)?;
-            all.push(ListedDetails {
-                contact: records.unwrap_or_default().contact(),
-                grant: grant.map(|(choice, order)| (choice.at_ms, order)),
-            });
+            let mut grant = None;
+            if let Some((choice, id)) = index.latest_choice(&reader.scopes, &email, true)? {
+                let name = reader.ledger.order(id)?.map(|order| order.buyer.name).unwrap_or_default();
+                grant = Some((choice.at_ms, id, name));
+            }
+            all.push(ListedDetails { contact: records.unwrap_or_default().contact(), grant });
         }
         Ok(all)
     }
 
     fn is_trusted(answer: &Self::Answer, venues: &[u32]) -> bool {
-        let mut grants = answer.iter().filter_map(|details| details.grant);
-        grants.all(|(_at_ms, order)| venues.contains(&order.partition()))
+        let mut grants = answer.iter().filter_map(|details| details.grant.as_ref());
+        grants.all(|(_at_ms, order, _name)| venues.contains(&order.partition()))
     }
 }
 
@@ -130,7 +137,7 @@ impl Replica {
         for group in groups {
             for (details, part) in all.iter_mut().zip(group) {
                 details.contact.merge(&part.contact);
-                details.grant = details.grant.max(part.grant);
+                details.grant = details.grant.take().max(part.grant);
             }
         }
         (all, gaps)

@@ -89,6 +89,8 @@ struct CustomerBody {
     /// because the withdrawal of an erased customer has no e-mail address.
     #[schema(value_type = Option<String>)]
     consent_booking_id: Option<OrderId>,
+    /// The buyer's name on that booking. It differs from `name` if people share the e-mail address.
+    consent_name: Option<String>,
     contact: ContactBody,
 }
 
@@ -109,6 +111,7 @@ impl CustomerBody {
                 .and_then(MarketingChoice::known_at_ms)
                 .map(format_timestamp),
             consent_booking_id: details.consent_order(customer),
+            consent_name: details.consent_name(customer),
             contact: details.contact.into(),
         }
     }

@@ -218,6 +218,12 @@ async fn a_shared_email_address_is_listed_with_only_its_last_buyers_details() {
         assert_eq!((rows.len(), rows[0]["name"].as_str(), rows[0]["note"].as_str()), (1, name, note));
         assert_eq!(seller.get("customers").await["items"][0]["contact"]["note"], note);
     }
+    buy(&show, show.performance, json!({"email": family, "name": "Bo Lee", "marketing_consent": true})).await;
+    let last = buy(&show, show.performance, json!({"email": family, "name": "Cy Lee"})).await;
+    let rows = download(&show, "/organizer/customers.csv?consent=yes").await;
+    assert_eq!((rows[0]["name"].as_str(), rows[0]["consent_name"].as_str()), ("Cy Lee", "Bo Lee"));
+    let page = format!("/organizer/orders/{}/customer", expect_str(&last["id"]));
+    assert_shows(&organizer_browser(&show.house).get(&page).await, 200, &["Bo Lee gave this consent"]);
     show.close().await;
 }
 

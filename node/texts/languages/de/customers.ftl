@@ -11,6 +11,7 @@ consent-title = Werbeeinwilligung
 consent-granted = Erteilt
 consent-withdrawn = Widerrufen
 consent-none = Nicht erteilt
+consent-given-by = { $name } hat diese Einwilligung erteilt. Sie gehört zur gemeinsamen E-Mail-Adresse; ein Widerruf gilt daher für alle, die diese nutzen.
 customers-title = Kunden
 customers-count = { $count ->
     [one] Ein Kunde

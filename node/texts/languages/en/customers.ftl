@@ -11,6 +11,7 @@ consent-title = Marketing consent
 consent-granted = Given
 consent-withdrawn = Withdrawn
 consent-none = Not given
+consent-given-by = { $name } gave this consent. It belongs to the shared e-mail address, so a withdrawal applies to everyone who uses it.
 customers-title = Customers
 customers-count = { $count ->
     [one] One customer

@@ -11,6 +11,7 @@ consent-title = Consentimiento de marketing
 consent-granted = Otorgado
 consent-withdrawn = Retirado
 consent-none = No otorgado
+consent-given-by = { $name } otorgó este consentimiento. Pertenece a la dirección de correo compartida, así que su retirada se aplica a todos los que la usan.
 customers-title = Clientes
 customers-count = { $count ->
     [one] Un cliente

@@ -9,7 +9,7 @@ use askama::Template;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use axum::response::Response;
-use marquee_cluster::queries::customers::{Customer, CustomerCursor};
+use marquee_cluster::queries::customers::{Customer, CustomerCursor, CustomerOrdersQuery};
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::extract::{Id, Pagination, encode_cursor};
 use marquee_http::selling::customer_actions::CustomerReference;
@@ -71,6 +71,8 @@ struct CustomerPage {
     totals: Option<CustomerRow>,
     /// Time at which the consent was last given or withdrawn.
     consent_at: Option<FormattedTime>,
+    /// The buyer who gave the consent, if that was under another name.
+    consent_name: Option<String>,
     withdraw_href: Option<String>,
     /// The label and the sum of each kind of open balance, per currency.
     balances: Vec<(String, String)>,
@@ -238,6 +240,8 @@ async fn build_page(
     let has_customers = level >= marquee_ledger::levels::CUSTOMERS;
     let can_edit = grant.has(Permission::EditOrders);
     let totals = read_totals(organizer, &customer, &mut gaps).await;
+    let consent_name =
+        if totals.has_consent() { read_consent_name(organizer, &customer, &gaps).await } else { None };
     // An incomplete result may lack the order that has the consent.
     let can_withdraw =
         (totals.has_consent() || !gaps.is_empty()) && can_edit && level >= levels::ORGANIZATIONS;
@@ -267,6 +271,7 @@ async fn build_page(
         contact,
         consent_at: (totals.marketing.and_then(|choice| choice.known_at_ms()))
             .map(|at_ms| localizer.format_time(at_ms, &zone)),
+        consent_name,
         totals: totals.last_purchase.map(|_last| CustomerRow::new(organizer, &totals)),
         withdraw_href: consenting
             .filter(|order| can_withdraw && !order.buyer.email.is_empty())
@@ -315,6 +320,20 @@ async fn read_totals(organizer: &OrganizerContext, customer: &CustomerProfile, g
         totals.net_spend.push((sums.currency, sums.net_spend));
     }
     totals
+}
+
+/// Returns the name on the newest order that has consent for the customer's e-mail address, unless it is the customer's.
+async fn read_consent_name(
+    organizer: &OrganizerContext,
+    customer: &CustomerProfile,
+    gaps: &Gaps,
+) -> Option<String> {
+    let mut selection = organizer.app.selling.customer_selection(&customer.grant);
+    selection.venues.retain(|venue| !gaps.unreachable.contains(venue));
+    let query = CustomerOrdersQuery::consents(&customer.email, None, 1);
+    let (mut found, _gaps) = organizer.app.replica.customer_orders(&selection, query).await;
+    let name = found.orders.pop()?.buyer.name;
+    (!name.is_empty() && !is_same_text(&name, &customer.name)).then_some(name)
 }
 
 fn renewal_rows(customer: &CustomerProfile) -> Vec<RenewalRow> {

@@ -41,6 +41,7 @@ const COLUMNS: &[&str] = &[
     "phone",
     "address",
     "note",
+    "consent_name",
     "consent_booking_id",
 ];
 
@@ -174,6 +175,7 @@ fn export_row(localizer: &Localizer, customer: Customer, details: ListedDetails)
     let others = format_spend(localizer, &customer, 1);
     let consent = if customer.has_consent() { "yes" } else { "no" };
     let consent_order = details.consent_order(&customer);
+    let consent_name = details.consent_name(&customer);
     let contact = details.contact;
     vec![
         Cell::Text(customer.email),
@@ -189,6 +191,7 @@ fn export_row(localizer: &Localizer, customer: Customer, details: ListedDetails)
         Cell::Text(contact.phone.text),
         Cell::Text(contact.address.text),
         Cell::Text(contact.note.text),
+        consent_name.map_or(Cell::Empty, Cell::Text),
         consent_order.map_or(Cell::Empty, |order| Cell::Text(order.to_string())),
     ]
 }
