@@ -244,13 +244,25 @@ async fn to_error_page(
     if is_entrance && document.code == kinds::FORBIDDEN.code && is_customer() {
         return Redirect::to(routes::PAGE_SELL.path).into_response();
     }
-    let translated =
-        ProblemText::new(page_context.texts(), &document.code, &document.title, &document.detail)
-            .or_restriction(page_context.texts(), document.restriction.as_deref());
+    let texts = page_context.texts();
+    let is_unknown_customer = is_unknown_customer(&asked.path, &document.code);
+    let translated = if is_unknown_customer {
+        ProblemText {
+            title: texts.t("customer-unknown").into_owned(),
+            words: texts.t("customer-unknown-words").into_owned(),
+        }
+    } else {
+        ProblemText::new(texts, &document.code, &document.title, &document.detail)
+            .or_restriction(texts, document.restriction.as_deref())
+    };
     let is_ours = parts.status.is_server_error();
     let trace = marquee_cluster::trace::current().filter(|_trace| is_ours);
     let frame = page_context.layout_for_path(NavItem::Elsewhere, &asked.path);
-    let way_on = next_step_link(&document.code, &frame);
+    let way_on = if is_unknown_customer {
+        ErrorPageLink { href: routes::ORGANIZER_CUSTOMERS.path.to_owned(), name: "customers-all" }
+    } else {
+        next_step_link(&document.code, &frame)
+    };
     let page = ErrorPage {
         frame,
         status: document.status,
@@ -279,6 +291,13 @@ async fn to_error_page(
 async fn read_problem_document(body: Body) -> Option<ProblemDocument> {
     let bytes = body.collect().await.ok()?.to_bytes();
     serde_json::from_slice(&bytes).ok()
+}
+
+/// A customer's pages are addressed by an order or a renewal, whose own error texts are written for buyers.
+fn is_unknown_customer(path: &str, code: &str) -> bool {
+    matches!(code, "unknown-order" | "unknown-renewal")
+        && path.starts_with("/organizer/")
+        && path.contains("/customer")
 }
 
 fn next_step_link(code: &str, frame: &PageLayout) -> ErrorPageLink {

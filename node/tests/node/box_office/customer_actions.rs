@@ -395,6 +395,8 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
     while let Some(erased) = people.last() {
         for person in &people {
             let page = staff.get(&person.page).await;
+            let reservations = body_text(&page).matches("data-testid=\"reservation\"").count();
+            assert_eq!(reservations, usize::from(["regular", "double"].contains(&person.marker)));
             let download = staff.get(&format!("/organizer/customers/{}/export", person.reference)).await;
             assert!(!body_text(&download).contains("ada@example.com"), "the payer is not the customer");
             for (other, field) in
@@ -414,7 +416,7 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
             "waiting" => "1 seat that is kept",
             "mother" => "1 upcoming ticket stays valid",
             "daughter" => "2 upcoming tickets stay valid",
-            _namesake => "The reservation is canceled",
+            _namesake => "The reservation will be canceled",
         };
         assert_shows(&review, 200, &[expected]);
         let version = field_value(&review, "version");
@@ -424,6 +426,9 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
             &["Customer erased"],
         );
         wait_until_erased(&show, &texts.each_ref().map(String::as_str)).await;
+        if erased.marker != "uncle" {
+            assert_shows(&staff.get(&erased.page).await, 404, &["Customer not found"]);
+        }
         people.pop();
     }
     wait_until_erased(&show, &["namesake", "family@example.com"]).await;

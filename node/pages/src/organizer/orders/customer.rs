@@ -82,6 +82,7 @@ struct CustomerPage {
     subscriptions_key: &'static str,
     /// The renewals that were not completed.
     renewals: Vec<RenewalRow>,
+    reservations: Vec<ReservationRow>,
     purchases: Vec<HistoryRow>,
     next_href: Option<String>,
     gaps: Gaps,
@@ -99,6 +100,13 @@ struct RenewalRow {
     package: String,
     state: &'static str,
     move_href: String,
+}
+
+struct ReservationRow {
+    title: String,
+    starts: FormattedTime,
+    /// The performance's page, if the caller may open it.
+    href: Option<String>,
 }
 
 struct HistoryRow {
@@ -281,6 +289,7 @@ async fn build_page(
         subscriptions_key: pass_key("customers-subscriptions", has_only_passes),
         subscriptions,
         renewals: renewal_rows(&customer),
+        reservations: reservation_rows(organizer, &customer),
         purchases: rows.into_iter().map(|row| HistoryRow::new(localizer, &customer, row)).collect(),
         next_href: next.and_then(encode_cursor).map(|cursor| format!("{path}?cursor={cursor}")),
         gaps,
@@ -346,6 +355,22 @@ fn renewal_rows(customer: &CustomerProfile) -> Vec<RenewalRow> {
         package: name.clone(),
         state: status_name(renewal),
         move_href: action_path(CustomerRecord::Renewal(renewal.package, renewal.id), "move"),
+    });
+    rows.collect()
+}
+
+/// Returns the open reservations, earliest performance first.
+fn reservation_rows(organizer: &OrganizerContext, customer: &CustomerProfile) -> Vec<ReservationRow> {
+    let selling = &organizer.app.selling;
+    let mut dates: Vec<_> =
+        customer.reservations().filter_map(|(id, _hold)| selling.performance_details_or_draft(id)).collect();
+    dates.sort_by_key(|details| details.performance.schedule.starts_at_ms);
+    let can_open = customer.grant.has(Permission::ViewSales);
+    let rows = dates.into_iter().map(|details| ReservationRow {
+        title: details.event.facts.title.clone(),
+        starts: organizer.localizer.format_time(details.performance.schedule.starts_at_ms, &details.zone),
+        href: can_open
+            .then(|| format!("/organizer/performances/{}#reservations-title", details.performance.id)),
     });
     rows.collect()
 }
