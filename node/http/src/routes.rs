@@ -553,7 +553,7 @@ routes! {
     GET    "/v1/venues/{id}/used-returns"                         Id       SignedIn(ViewOrders)        Usual Small Api  1 Report NoStore Read("venues.used-returns.view") => VENUE_USED_RETURNS;
     GET    "/v1/venues/{id}/reports"                              Id       Organizer(ViewSales)        Usual Small Api  4 Report NoStore Off    => VENUE_REPORTS;
     GET    "/v1/customers"                                        Anywhere Organizer(ViewOrders)       Usual Small Api  4 Report NoStore Export("customers.view") => CUSTOMERS;
-    GET    "/v1/consent-withdrawals"                              Anywhere Organizer(ViewOrders)       Usual Small Api  4 Report NoStore Export("customers.view") => CONSENT_WITHDRAWALS;
+    GET    "/v1/consent-withdrawals"                              Anywhere Organizer(ViewOrders)       Usual Small Api  4 Report NoStore Export("customers.withdrawals.view") => CONSENT_WITHDRAWALS;
     GET    "/v1/bookings/{id}/customer"                           Id       Organizer(ViewOrders)       Usual Small Api  4 Never  NoStore Read("bookings.customer.view") +AllVenues => BOOKING_CUSTOMER;
     PATCH  "/v1/bookings/{id}/customer"                           Id       Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("bookings.customer.update") +AllVenues needs ServeBuyers => BOOKING_CUSTOMER_PATCH;
     PATCH  "/v1/packages/{id}/renewals/{renewal}/customer"        Id       Organizer(EditOrders)       Usual Small Api  4 Never  NoStore Change("packages.renewals.customer.update") +AllVenues needs ServeBuyers => RENEWAL_CUSTOMER_PATCH;
@@ -846,8 +846,8 @@ routes! {
     GET    "/organizer/customers"                                 Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.view") => ORGANIZER_CUSTOMERS;
     GET    "/organizer/customers.csv"                             Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") => ORGANIZER_CUSTOMERS_CSV;
     GET    "/organizer/customers.xlsx"                            Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") +Xlsx => ORGANIZER_CUSTOMERS_XLSX;
-    GET    "/organizer/customers/withdrawals.csv"                 Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") => ORGANIZER_WITHDRAWALS_CSV;
-    GET    "/organizer/customers/withdrawals.xlsx"                Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.export") +Xlsx => ORGANIZER_WITHDRAWALS_XLSX;
+    GET    "/organizer/customers/withdrawals.csv"                 Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.withdrawals.export") => ORGANIZER_WITHDRAWALS_CSV;
+    GET    "/organizer/customers/withdrawals.xlsx"                Anywhere Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Export("customers.withdrawals.export") +Xlsx => ORGANIZER_WITHDRAWALS_XLSX;
     GET    "/organizer/orders/{id}/customer"                      Id       Organizer(ViewOrders)       Usual Small Page 4 Report NoStore Read("bookings.customer.view") +AllVenues => ORGANIZER_CUSTOMER;
     POST   "/organizer/orders/{id}/customer"                      Id       Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("bookings.customer.submit") +AllVenues needs ServeBuyers => ORGANIZER_CUSTOMER_POST;
     GET    "/organizer/packages/{id}/renewals/{renewal}/customer" Id       Organizer(ViewOrders)       Usual Small Page 4 Never  NoStore Read("packages.renewals.customer.view") +AllVenues => ORGANIZER_RENEWAL_CUSTOMER;

@@ -108,7 +108,9 @@ pub async fn correct_contact(
     }
     let replica = context.replica();
     customer.correct_at(replica, record.partition(), &input).await?;
-    audit_notes::note_organization(Some(customer.grant.organization));
+    let fields = [("phone", &input.phone), ("postal address", &input.address), ("note", &input.note)];
+    let changed: Vec<&str> = fields.iter().filter(|field| field.1.is_some()).map(|field| field.0).collect();
+    audit_notes::note_change(Some(customer.grant.organization), format!("changed {}", changed.join(", ")));
     let mut others: BTreeSet<u32> =
         customer.records.entries.iter().map(|entry| entry.0.partition()).collect();
     others.extend(customer.records.customers.iter().map(|known| known.id.partition()));

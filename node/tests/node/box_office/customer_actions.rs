@@ -193,6 +193,15 @@ async fn a_subscriber_without_an_order_gets_a_new_name_and_a_first_email_address
         enter_code(&seller.anonymous(), &link, expect_str(&pending["pending_email"]["code"])).await;
     assert_eq!(confirmed.status, 204, "{confirmed:?}");
     assert_eq!(seller.get(&renewals).await["items"][0]["email"], "cy@example.com");
+    seller.send_ok("PATCH", &path, json!({"phone": "312 555 0100", "note": "Aisle"})).await;
+    seller.get("consent-withdrawals?since=").await;
+    wait_for_audit_entries(&show).await;
+    let log = seller.get(&organization("audit-log")).await.to_string();
+    for text in
+        ["renewal=", "changed name", "discarded the pending", "changed phone, note", "withdrawals.view"]
+    {
+        assert!(log.contains(text), "{text}: {log}");
+    }
     show.close().await;
 }
 

@@ -150,6 +150,7 @@ pub async fn move_record(
         if let Some(order) = customer.order_of_relative() {
             submit(replica, None, link(order)).await?;
         }
+        audit_notes::note_change(None, "to a separate customer".to_owned());
         return submit(replica, key, link(record)).await.map(drop);
     };
     let other = match load_other_customer(context, &customer, other).await {

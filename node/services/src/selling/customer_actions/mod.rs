@@ -81,6 +81,10 @@ pub async fn edit_customer(
     edit: CustomerEdit,
 ) -> Result<CustomerProfile, Problem> {
     let CustomerEdit { name, contact, email, cancels_email, is_for_buyer } = edit;
+    // The entry's target is only the package.
+    if let CustomerRecord::Renewal(_package, id) = record {
+        audit_notes::note_change(None, format!("renewal={id}"));
+    }
     if name.is_none() && email.is_none() && !cancels_email {
         return correct_contact(context, record, contact).await;
     }
@@ -106,12 +110,14 @@ pub async fn edit_customer(
     // A quota can still reject the e-mail address, so it comes first.
     if let Some(request) = request {
         Box::pin(request.submit(context, key, &customer)).await?;
+        audit_notes::note_change(None, "entered an e-mail address to confirm".to_owned());
     } else if cancels_email {
         for known in &customer.records.customers {
             if known.pending_email(context.now_ms()).is_some() {
                 customer.submit(context.replica(), None, known.id, CustomerAction::CancelEmail).await?;
             }
         }
+        audit_notes::note_change(None, "discarded the pending e-mail address".to_owned());
     }
     if let Some(name) = name {
         for venue in customer.venues() {
@@ -119,6 +125,7 @@ pub async fn edit_customer(
                 customer.submit(context.replica(), None, id, CustomerAction::Rename(name.clone())).await?;
             }
         }
+        audit_notes::note_change(None, "changed name".to_owned());
     }
     if separates && !contact.is_empty() {
         customer.link_at(context.replica(), record.partition()).await?;
