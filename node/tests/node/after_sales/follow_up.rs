@@ -89,7 +89,7 @@ async fn customers_of_a_cancelled_performance_stay_reachable() {
 
     let reason = "Storm".to_owned();
     apply(&show, Action::CancelPerformance { performance: show.performance, version: None, reason }).await;
-    let subject = "Performance cancelled: Harbour Lights";
+    let subject = "Performance canceled: Harbour Lights";
     wait_for_email(&catcher, "ada@example.com", subject).await;
     notify_due_waitlists(replica, &mut BTreeSet::new()).await.unwrap();
     assert!(wait_for_email(&catcher, "bob@example.com", subject).await.contains("Storm"));

@@ -60,7 +60,7 @@ async fn office_without_provider_settings_charges_and_emails_its_buyers() {
     let cancellation = format!("performances/{}/cancellation", cluster.on_sale.performance);
     operator_client(&cluster.trio, 1).post(&cancellation, json!({"reason": "Storm"})).await;
     for to in ["guest-0@example.com", "guest-1@example.com"] {
-        wait_for_email(&catcher, to, "Performance cancelled: Harbour Lights").await;
+        wait_for_email(&catcher, to, "Performance canceled: Harbour Lights").await;
     }
     cluster.trio.close().await;
 }

@@ -68,7 +68,7 @@ async fn chargeback_is_reported_to_buyer_and_organizer() {
     let (show, catcher, _owner) = start_with_owner().await;
     let order = show.book(&show.hold(&[0]).await, "card_ok").await.json();
     change_and_reconcile(&show, &order, "dispute", &json!({"status": "lost"})).await;
-    wait_for_email(&catcher, BUYER, "Cancelled after a chargeback: Harbour Lights").await;
+    wait_for_email(&catcher, BUYER, "Canceled after a chargeback: Harbour Lights").await;
     let text = wait_for_email(&catcher, OWNER, "Dispute decided for the buyer: Harbour Lights").await;
     assert!(text.contains("$45.00") && text.contains("released them for sale"), "{text}");
 
@@ -88,7 +88,7 @@ async fn partial_chargeback_is_reported_with_its_remainder() {
     let (show, catcher, _owner) = start_with_owner().await;
     let order = show.book(&show.hold(&[0, 1]).await, "card_ok").await.json();
     change_and_reconcile(&show, &order, "dispute", &json!({"status": "lost", "amount_minor": 1_000})).await;
-    wait_for_email(&catcher, BUYER, "Cancelled after a chargeback: Harbour Lights").await;
+    wait_for_email(&catcher, BUYER, "Canceled after a chargeback: Harbour Lights").await;
     let text = wait_for_email(&catcher, OWNER, "Dispute decided for the buyer: Harbour Lights").await;
     assert!(text.contains("keeps the others") && text.contains("still have $35.00"), "{text}");
     show.close().await;

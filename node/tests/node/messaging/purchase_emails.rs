@@ -243,7 +243,7 @@ async fn the_chargeback_of_a_basket_is_one_email() {
     wait_for_email(&catcher, BUYER, "Your tickets: Hamlet and 1 more").await;
     change_at_gateway(&show, &bought, "dispute", &json!({"status": "lost"})).await;
     run_reconciliation(&show, "").await;
-    let email = wait_for_email(&catcher, BUYER, "Cancelled after a chargeback: Hamlet and 1 more").await;
+    let email = wait_for_email(&catcher, BUYER, "Canceled after a chargeback: Hamlet and 1 more").await;
     assert_counts(&email, &[("Medea", 1)]);
     wait_for_empty_queue(&show).await;
     assert_eq!(catcher.messages().iter().filter(|email| email.to == [BUYER]).count(), 2);

@@ -104,7 +104,7 @@ async fn buyer_is_emailed_the_tickets_and_every_change() {
     assert!(told.contains("refunding $45.00"), "{told}");
     let off = show.post(&format!("{performance}/cancellation"), &asks, &json!({"reason": "Storm"})).await;
     assert_eq!(off.status, 200, "{off:?}");
-    let told = wait_for_email(&catcher, "ada@example.com", "Performance cancelled: Harbour Lights").await;
+    let told = wait_for_email(&catcher, "ada@example.com", "Performance canceled: Harbour Lights").await;
     assert!(told.contains("Storm"), "{told}");
     assert_eq!(catcher.messages().len(), 4, "each e-mail is sent once");
 
@@ -252,7 +252,7 @@ async fn user_input_is_escaped_in_email() {
     )
     .await;
     assert!(
-        wait_for_email(&catcher, "ada@example.com", "Performance cancelled: Harbour Lights")
+        wait_for_email(&catcher, "ada@example.com", "Performance canceled: Harbour Lights")
             .await
             .contains(markup)
     );

@@ -83,7 +83,7 @@ async fn only_guests_with_an_email_address_get_mail_and_it_claims_no_discount() 
     postpone_performance(&show).await;
     wait_for_email(&catcher, "ana@example.com", "New time: Harbour Lights").await;
     organizer.post(&format!("{performance}/cancellation"), json!({"reason": "Storm"})).await;
-    wait_for_email(&catcher, "ana@example.com", "Performance cancelled: Harbour Lights").await;
+    wait_for_email(&catcher, "ana@example.com", "Performance canceled: Harbour Lights").await;
     assert_eq!(catcher.messages().len(), 3);
     show.close().await;
 }
