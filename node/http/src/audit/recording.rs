@@ -67,7 +67,7 @@ pub(crate) async fn record_request(
         let created = request.created_id(&response);
         if let Some(entry) = request.entry_from_notes(response.status(), created, notes).await {
             if is_reported {
-                AuditReport::write(entry, response.headers_mut());
+                AuditReport::write(&entry, response.headers_mut());
             } else {
                 delivery::store(&request.app, entry).await;
             }

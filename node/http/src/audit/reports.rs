@@ -28,7 +28,7 @@ impl AuditReport {
         serde_json::from_slice(headers.get(REPORT_HEADER)?.as_bytes()).ok()
     }
 
-    pub(super) fn write(entry: AuditEntry, headers: &mut HeaderMap) {
+    pub(super) fn write(entry: &AuditEntry, headers: &mut HeaderMap) {
         // This is the only character that JSON does not escape and that a header cannot contain.
         let detail = entry.detail.replace('\x7f', "");
         let report = Self { id: entry.id, organization: entry.organization, detail };

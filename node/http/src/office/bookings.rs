@@ -529,8 +529,9 @@ fn run_booking_search(
             let record = CustomerRecord::Order(order.id);
             booking.contact =
                 seller.map(|seller| guard.show_buyer(app, seller, record, &order.buyer)).transpose()?;
-            let is_known = !(order.buyer.name.is_empty() && order.buyer.email.is_empty())
-                && !read_ledger(&app.replica, |ledger| ledger.is_erasure_requested(order))?;
+            let is_named = !order.buyer.name.is_empty() || !order.buyer.email.is_empty();
+            let is_known =
+                is_named && !read_ledger(&app.replica, |ledger| ledger.is_erasure_requested(order))?;
             booking.customer = is_known.then(|| format_pick(CustomerRef::Record(record)));
         }
         Ok(booking)
