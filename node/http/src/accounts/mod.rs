@@ -371,7 +371,11 @@ async fn set_roles(
     params(("id" = String, Path, description = "An account's id")),
     responses((status = 204, description = "The account has no session")),
 )]
-async fn sign_out_account(context: RequestContext, subject: TargetAccount) -> Result<StatusCode, Problem> {
+async fn sign_out_account(
+    context: RequestContext,
+    subject: TargetAccount,
+    _key: IdempotencyKey,
+) -> Result<StatusCode, Problem> {
     use_cases::end_sessions(&context, subject.account).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -19,8 +19,8 @@ use serde_json::{Map, Value, json};
 
 /// Control characters, for use in a negated character class.
 const CONTROL_CHARS_PATTERN: &str = r"\x00-\x1F\x7F-\x9F";
-/// Control characters and whitespace.
-const BLANK_CHARS_PATTERN: &str = r"\s\x00-\x1F\x7F-\x9F";
+/// Control characters, whitespace, direction overrides and the byte order mark.
+const BLANK_CHARS_PATTERN: &str = r"\s\x00-\x1F\x7F-\x9F\u202A-\u202E\uFEFF";
 
 /// Adds the constraints to the OpenAPI document.
 ///

@@ -61,13 +61,16 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "performance_id" if path.starts_with("/v1/offices/") => prefixed_id(PerformanceId::PREFIX),
         "venue_id" if path.contains("/promo-codes/") => prefixed_id(VenueId::PREFIX),
         "q" if is_orders => json!({"maxLength": order_list::SEARCH_CHARS_MAX}),
-        "event_id" if is_orders => prefixed_id(EventId::PREFIX),
+        "event_id" if is_orders || is(&routes::CUSTOMERS) => prefixed_id(EventId::PREFIX),
         "venue_id" if is_orders || is(&routes::TERMS_UPDATES) => prefixed_id(VenueId::PREFIX),
         "status" if is_orders => one_of(order_list::STATUSES.map(order_status_name)),
         "channel" if is_orders => one_of(order_list::channel_names()),
         "from" | "to" if is_orders => json!({"format": "date"}),
         "list" => non_blank_line(LIST_NAME_CHARS_MAX),
         "gate" => optional_line(NAME_CHARS_MAX),
+        "package_id" if is(&routes::CUSTOMERS) => {
+            matching_pattern(&format!("(any|{}{ID_SUFFIX_PATTERN})", PackageId::PREFIX), "any")
+        }
         "package_id" => prefixed_id(PackageId::PREFIX),
         "event" => prefixed_id(EventId::PREFIX),
         "performance" if is(&routes::ANALYTICS_ATTENDANCE) => prefixed_id(PerformanceId::PREFIX),
@@ -90,12 +93,12 @@ pub(super) fn parameter_constraint(path: &str, name: &str) -> Option<Value> {
         "period" if path.starts_with("/v1/accounting/") => matching_pattern("[0-9]{1,18}", "1"),
         "gateway" | "background" if is(&routes::ACCOUNTING_SETTLEMENT) => json!({"type": "boolean"}),
         "from" | "to" if path.starts_with("/v1/accounting/") => json!({"format": "date"}),
-        "as_of" => json!({"format": "date"}),
+        "as_of" | "last_purchase_from" | "last_purchase_to" => json!({"format": "date"}),
         // Reports cover whole days.
         "from" | "to" if path.starts_with(routes::ANALYTICS.path) || is(&routes::VENUE_REPORTS) => {
             json!({"format": "date"})
         }
-        "from" | "to" => json!({
+        "from" | "to" | "since" => json!({
             "type": null,
             "anyOf": [{"type": "string", "format": "date"}, {"type": "string", "format": "date-time"}],
         }),
