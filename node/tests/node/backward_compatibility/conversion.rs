@@ -152,7 +152,8 @@ async fn conversion_keeps_balances_tickets_documents_and_the_closed_period() {
     assert_permanent_records(node.address, &token, &recording.told).await;
     let mut converted = 0;
     for (index, before) in purchases().iter().enumerate() {
-        if outstanding_money(before).is_some() {
+        // The node expires the recorded bank transfer, because its due date has passed. The next test covers it.
+        if outstanding_money(before).is_some() || before.orders[0].is_unpaid_transfer() {
             continue;
         }
         let (command, received) = smallest_change(&before.orders[0]);
