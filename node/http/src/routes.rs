@@ -860,7 +860,7 @@ routes! {
     POST   "/organizer/customers/{id}/move"                       FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("customers.move.submit") => ORGANIZER_CUSTOMER_MOVE_POST;
     GET    "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Read("customers.erasure.view") => ORGANIZER_CUSTOMER_ERASURE;
     POST   "/organizer/customers/{id}/erasure"                    FullNode Organizer(EditOrders)       Usual Small Page 4 Never  NoStore Change("customers.erasure.submit") => ORGANIZER_CUSTOMER_ERASURE_POST;
-    GET    "/organizer/customers/{id}/export"                     FullNode Organizer(ViewOrders)       Usual Small Page 4 Never  NoStore Export("customers.data.export") => ORGANIZER_CUSTOMER_EXPORT;
+    GET    "/organizer/customers/{id}/export.json"                FullNode Organizer(ViewOrders)       Usual Small Page 4 Never  NoStore Export("customers.data.export") => ORGANIZER_CUSTOMER_EXPORT;
     POST   "/organizer/orders/{id}/consent-withdrawal"            Id       Organizer(EditOrders)       Usual Small Page 1 Never  NoStore Change("bookings.consent-withdrawal.submit") needs ServeBuyers => ORGANIZER_CONSENT_WITHDRAWAL;
 
     // Personal pages.

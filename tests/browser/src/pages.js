@@ -135,7 +135,7 @@ export const ORGANIZER_PAGES = [
   { name: "organizer-seat-move-map", path: async (world) => `${(await world.season()).order}/seats?seat=0`, ready: SEATS_READY },
   { name: "organizer-transfer", path: async (world) => `/organizer/orders/${await world.order()}/transfer` },
   { name: "organizer-customer", path: async (world) => `/organizer/orders/${await world.order()}/customer` },
-  ...["email", "merge", "erasure"].map((name) => ({
+  ...["email", "merge", "move", "erasure"].map((name) => ({
     name: `organizer-customer-${name}`, path: async (world) => `/organizer/customers/${await world.order()}/${name}`,
   })),
   { name: "organizer-settlement", path: async (world) => `/organizer/orders/${await world.unpaidOrder()}/settlement?paid=invoice` },

@@ -406,7 +406,7 @@ async fn each_persons_details_are_only_on_their_page_and_download_until_they_are
             let page = staff.get(&person.page).await;
             let reservations = body_text(&page).matches("data-testid=\"reservation\"").count();
             assert_eq!(reservations, usize::from(["regular", "double"].contains(&person.marker)));
-            let download = staff.get(&format!("/organizer/customers/{}/export", person.reference)).await;
+            let download = staff.get(&format!("/organizer/customers/{}/export.json", person.reference)).await;
             assert!(!body_text(&download).contains("ada@example.com"), "the payer is not the customer");
             for (other, field) in
                 people.iter().flat_map(|other| ["phone", "street", "note"].map(|field| (other, field)))
