@@ -20,7 +20,7 @@ use crate::{Problem, kinds};
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub(super) enum TillBasketForm {
     /// Sells everything with one payment, or nothing.
-    Sale(TillBasketSaleForm),
+    Sale(Box<TillBasketSaleForm>),
     /// Returns a whole basket, each part to its source.
     Void(TillBasketVoidForm),
     /// Returns tickets, and issues credit instead of money.

@@ -28,22 +28,17 @@ pub(crate) fn router(app: &App) -> Routes {
         .merge(super::customer_export::router(app))
 }
 
-/// Contact details to store. An omitted field keeps the known value, and an empty one clears it.
+/// Details to store. An omitted field keeps the known value. A sale or reservation accepts only `phone`, `address` and
+/// `note`; the other fields are for correcting a customer.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ContactDetailsForm {
-    /// A phone number in any notation.
+    /// A phone number in any notation. An empty text clears it.
     phone: Option<String>,
-    /// The postal address, which may have several lines.
+    /// The postal address, which may have several lines. An empty text clears it.
     address: Option<String>,
-    /// A note for staff.
+    /// A note for staff. An empty text clears it.
     note: Option<String>,
-}
-
-/// Corrections to a customer. An omitted field keeps the known value.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct CustomerCorrectionForm {
     /// The corrected name. It replaces the old one in the customer's bookings, renewals and reservations at once.
     name: Option<String>,
     /// A new e-mail address. It stays pending until its owner opens an e-mailed link and enters `pending_email.code`.
@@ -55,12 +50,6 @@ struct CustomerCorrectionForm {
     /// Whether to delete the pending e-mail address.
     #[serde(default)]
     cancel_pending_email: bool,
-    /// A phone number in any notation. An empty text clears it.
-    phone: Option<String>,
-    /// The postal address, which may have several lines. An empty text clears it.
-    address: Option<String>,
-    /// A note for staff. An empty text clears it.
-    note: Option<String>,
 }
 
 /// A customer's contact details. An unknown one is empty.
@@ -108,7 +97,12 @@ struct PendingCustomerEmail {
 }
 
 impl ContactDetailsForm {
+    /// Returns the details of a sale or reservation.
     pub(crate) fn to_input(&self) -> Result<ContactInput, Problem> {
+        if self.name.is_some() || self.email.is_some() || self.bookings.is_some() || self.cancel_pending_email
+        {
+            return Err(Problem::invalid("/contact", "must have only `phone`, `address` and `note`"));
+        }
         contacts::parse_contact(self.phone.as_deref(), self.address.as_deref(), self.note.as_deref())
     }
 }
@@ -178,14 +172,14 @@ async fn read_subscriber(
 #[utoipa::path(
     patch, operation_id = "correct_customer", path = routes::BOOKING_CUSTOMER_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The booking's id")),
-    request_body = CustomerCorrectionForm,
+    request_body = ContactDetailsForm,
     responses((status = 200, description = "The customer", body = CustomerContact)),
 )]
 async fn correct_customer(
     Id(id): Id<OrderId>,
     context: RequestContext,
     idempotency: IdempotencyKey,
-    Json(form): Json<CustomerCorrectionForm>,
+    Json(form): Json<ContactDetailsForm>,
 ) -> Result<axum::Json<CustomerContact>, Problem> {
     correct(&context, &idempotency, CustomerRecord::Order(id), form).await
 }
@@ -196,14 +190,14 @@ async fn correct_customer(
 #[utoipa::path(
     patch, operation_id = "correct_subscriber", path = routes::RENEWAL_CUSTOMER_PATCH.path, tag = "organizing",
     params(("id" = String, Path, description = "The package"), ("renewal" = String, Path, description = "The renewal")),
-    request_body = CustomerCorrectionForm,
+    request_body = ContactDetailsForm,
     responses((status = 200, description = "The customer", body = CustomerContact)),
 )]
 async fn correct_subscriber(
     Path((id, renewal)): Path<(String, String)>,
     context: RequestContext,
     idempotency: IdempotencyKey,
-    Json(form): Json<CustomerCorrectionForm>,
+    Json(form): Json<ContactDetailsForm>,
 ) -> Result<axum::Json<CustomerContact>, Problem> {
     correct(&context, &idempotency, parse_renewal(&id, &renewal)?, form).await
 }
@@ -227,9 +221,9 @@ async fn correct(
     context: &RequestContext,
     idempotency: &IdempotencyKey,
     record: CustomerRecord,
-    form: CustomerCorrectionForm,
+    form: ContactDetailsForm,
 ) -> Result<axum::Json<CustomerContact>, Problem> {
-    let CustomerCorrectionForm { name, email, bookings, cancel_pending_email, phone, address, note } = form;
+    let ContactDetailsForm { name, email, bookings, cancel_pending_email, phone, address, note } = form;
     if email.is_none() && bookings.is_some() {
         return Err(Problem::invalid("/email", "is required"));
     }

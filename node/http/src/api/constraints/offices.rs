@@ -45,13 +45,8 @@ pub(super) fn box_office_constraints() -> Vec<(&'static str, Value)> {
             json!({"address": optional_text(MAX_ADDRESS_CHARS), "note": optional_text(MAX_NOTE_CHARS)}),
         ),
         (
-            "CustomerCorrectionForm",
+            "ContactDetailsForm",
             json!({"name": non_blank_line(use_cases::NAME_CHARS_MAX), "email": email_constraint(), "bookings": {"items": booking}}),
-        ),
-        ("CustomerCorrectionForm", json!({"phone": optional_line(MAX_PHONE_CHARS)})),
-        (
-            "CustomerCorrectionForm",
-            json!({"address": optional_text(MAX_ADDRESS_CHARS), "note": optional_text(MAX_NOTE_CHARS)}),
         ),
         ("CustomerMergeForm", json!({"take": {"items": {"enum": MERGE_FIELDS.map(|field| field.0)}}})),
         ("NoteForm", json!({"note": text_or_none})),
