@@ -7,11 +7,12 @@ use marquee_ledger::customers::{
     AccountEmailChange, CustomerAction, CustomerCommand, CustomerOutcome, CustomerRef, CustomerRefusal,
     EMAIL_CODE_MS, EmailRequest,
 };
+use marquee_ledger::office::till::RequestedSeats;
 use marquee_ledger::order::Buyer;
 use marquee_ledger::packages::{PackageAction, Subscriber};
 use marquee_ledger::{AccountId, CustomerId, ExtendedCommand, ExtendedRefusal, OrderId};
 
-use super::{ann, buyer, new_shop, note, reservation, with_pick};
+use super::{ann, buyer, new_shop, note, reservation, sale, with_contact, with_pick};
 use crate::baskets::Shop;
 use crate::fixture::VENUE;
 use crate::gift_cards::SELLER;
@@ -147,6 +148,20 @@ fn a_merge_changes_no_buyer_and_the_old_ids_lead_to_the_survivor() {
     assert_eq!(orders.map(|order| shop.order(order).buyer), [(); 3].map(|()| Buyer::default()));
     let unknown = ExtendedRefusal::Customer(CustomerRefusal::Unknown);
     assert_eq!(shop.change_customer(third, CustomerAction::Link), Err(unknown));
+}
+
+#[test]
+fn an_order_under_the_name_that_a_merge_discards_is_erased_with_the_survivor() {
+    let mut shop = new_shop();
+    let first = shop.sell_to(1, 0, ann(), note("Aisle"));
+    let hold = shop.reserve_by(&with_contact(reservation(0, "A. Lee", ""), note("Calls")));
+    shop.apply(sale(0, RequestedSeats::Reserved(hold), buyer("A. Lee", "work@example.org"))).unwrap();
+    let second = shop.newest_order(0);
+    let other = shop.customer_of(second).id;
+    shop.change_customer(shop.customer_of(first).id, CustomerAction::Merge { other, takes: Vec::new() })
+        .unwrap();
+    shop.erase_customer(&shop.customer_of(first));
+    assert_eq!(shop.order(second).buyer, Buyer::default());
 }
 
 #[test]

@@ -5,6 +5,7 @@ use marquee_ledger::contact::ContactInput;
 use marquee_ledger::contact_records::CustomerRecord;
 use marquee_ledger::customers::{CustomerAction, CustomerCommand, CustomerRef, CustomerRefusal};
 use marquee_ledger::office::till::RequestedSeats;
+use marquee_ledger::office::till_basket::BasketItem;
 use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::{AccountId, Command, ExtendedRefusal, levels};
 use redb::{ReadableTable, TableDefinition};
@@ -15,7 +16,7 @@ use super::{
 use crate::baskets::{Shop, performance, seat_request};
 use crate::fixture::{self, NAMESPACE, VENUE};
 use crate::gift_cards::SELLER;
-use crate::office::basket_till::seat;
+use crate::office::basket_till::{seat, tickets};
 use crate::packages::{DEADLINE_MS, NEXT, renewal_request};
 
 #[test]
@@ -148,6 +149,26 @@ fn another_payer_neither_replaces_nor_erases_the_subscriber() {
     );
     shop.apply(Command::Anonymise { orders: vec![order], account: None, erasure: None }).unwrap();
     assert_eq!(shop.renewals()[0].contact.note.text, "Aisle");
+}
+
+#[test]
+fn the_details_of_another_payer_at_a_till_do_not_reach_the_subscriber() {
+    let mut shop = new_shop();
+    for number in 0..2 {
+        shop.sell_series_to(number, buyer("Jo Smith", ""), note("Aisle"));
+    }
+    shop.renew_until(DEADLINE_MS);
+    for (number, renewal) in (0..).zip(shop.renewals()) {
+        let mut items =
+            vec![BasketItem::Package(NEXT, Some(renewal.id), vec![(performance(5), seat(number))])];
+        if number == 1 {
+            items.extend(tickets(&[0], 8));
+        }
+        shop.sell_items_to(items, ann(), note("Pays"));
+    }
+    assert!(shop.renewals().iter().all(|renewal| renewal.contact.note.text == "Aisle"));
+    let payer = shop.customer_of(shop.newest_order(0));
+    assert_eq!((payer.email, payer.contact.note.text), (ann().email, "Pays".to_owned()));
 }
 
 #[test]

@@ -237,10 +237,17 @@ async fn a_guest_seller_gets_only_the_name_and_email_address_of_a_pick() {
     show.performance = expect_str(&guest.post("performances", performance).await["id"]).parse().unwrap();
 
     let fields = json!({"name": null, "customer": picked, "contact": {"note": "Major donor"}});
-    let sold = guest.get(&format!("bookings/{}/customer", sell(&show, &clerk, fields).await)).await;
+    let booking = sell(&show, &clerk, fields).await;
+    let sold = guest.get(&format!("bookings/{booking}/customer")).await;
     assert_eq!((&sold["name"], &sold["email"]), (&json!("Zoë Müller"), &json!("zoe@example.com")));
     assert_eq!(sold["contact"], json!({"phone": "", "address": "", "note": ""}));
     assert_eq!(host.get(&format!("bookings/{own}/customer")).await["contact"]["note"], "Major donor");
+
+    guest.send_ok("PATCH", &format!("bookings/{booking}/customer"), json!({"note": "Critic"})).await;
+    let reservation =
+        json!({"selection": {"best_available": {"quantity": 1}}, "name": "Zoë Müller", "customer": booking});
+    let reserved = clerk.post(&format!("performances/{}/reservations", show.performance), reservation).await;
+    assert_eq!(reserved["contact"]["note"], "", "a clerk does not see a guest's note");
     show.close().await;
 }
 

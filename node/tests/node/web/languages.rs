@@ -218,7 +218,7 @@ fn the_check_names_mistakes_and_reports_coverage() {
     let places: Vec<_> = findings.iter().map(|finding| json!([finding["file"], finding["line"]])).collect();
     assert_eq!(
         (status, json!(places)),
-        (3, json!([["./nl/b.ftl", null], ["./pt_PT", null], ["./nl/a.ftl", 3]]))
+        (3, json!([["./nl/b.ftl", 1], ["./pt_PT", null], ["./nl/a.ftl", 3]]))
     );
     let dutch = report["languages"].as_array().unwrap().last().unwrap();
     assert_eq!(json!(dutch["missing"].as_array().unwrap().len() + 1), report["buyer_messages"]);
