@@ -235,7 +235,7 @@ fn ticket_refund(
 }
 
 /// Returns the name and refund of each order fee, add-on and donation that ends with `tickets`. The result is empty if
-/// the cancellation lowers an invoice, because the page lists only money that is paid back.
+/// the cancellation lowers an invoice, because the page lists only refunds.
 fn refunded_extras(
     texts: Texts,
     purchase: &PurchaseView<'_>,
