@@ -75,8 +75,9 @@ part_lighthouse() {
 }
 
 part_integrations() {
-  needs rust browser python nginx prometheus servers hledger build || return
+  needs rust browser python nginx prometheus servers hledger unbound build || return
   check "the journal export in hledger" env PYTHONPATH=simulations/speed tests/counterparts/hledger.py "$bin/marquee"
+  check "GeoDNS through Unbound" env PYTHONPATH=simulations/speed tests/counterparts/unbound.py "$bin/marquee"
   check "nginx configurations" tests/nginx "$bin/marquee"
   check "generated API client" tests/generated-client "$bin/marquee"
   check "alert rules" promtool test rules config/monitoring/alerts.test.yml
