@@ -169,8 +169,9 @@ impl ClusterNetwork {
         known.retain(|(peer, _at)| !lost.contains(peer));
         let listen = transport.local_addr();
         let follows_routes = network.advertise.is_none() && listen.ip().is_unspecified();
+        let has_name = belonging.advertised_name(node).is_some();
         let address = network.advertise.map_or_else(
-            || initial_address(listen, known.iter().map(|(_peer, at)| *at).collect()),
+            || initial_address(listen, known.iter().map(|(_peer, at)| *at).collect(), has_name),
             ListenAddress::socket_addr,
         );
         let near: Arc<dyn Transport> = Arc::clone(&transport) as _;

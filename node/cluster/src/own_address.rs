@@ -19,14 +19,25 @@ const ROUTE_PROBE_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new
 const ROUTE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns the socket address to advertise at startup. Without a route, that is the wildcard itself.
-pub(crate) fn initial_address(listen: SocketAddr, peers: Vec<SocketAddr>) -> SocketAddr {
+///
+/// `has_name` means that `network.advertise` is a host name, by which peers find this node without a default route.
+pub(crate) fn initial_address(listen: SocketAddr, peers: Vec<SocketAddr>, has_name: bool) -> SocketAddr {
+    let warning = no_route_warning(has_name, &peers);
     source_addresses(listen, peers).next().unwrap_or_else(|| {
-        tracing::warn!(
-            "no network route to other nodes; starting offline, and will connect when there is one. \
-             On a network without a default IPv4 route, set network.advertise"
-        );
+        if let Some(warning) = warning {
+            tracing::warn!("{warning}");
+        }
         listen
     })
+}
+
+fn no_route_warning(has_name: bool, peers: &[SocketAddr]) -> Option<String> {
+    let offline = "no network route to other nodes; starting offline, and will connect when there is one";
+    if !has_name {
+        return Some(format!("{offline}. On a network without a default IPv4 route, set network.advertise"));
+    }
+    // Without a peer's IP address, only the default route was tried.
+    peers.iter().any(|peer| !peer.ip().is_unspecified()).then(|| offline.to_owned())
 }
 
 /// Advertises the source IP address of the first route to a peer, as a restart would. A machine with two interfaces thus
@@ -62,4 +73,17 @@ fn source_addresses(listen: SocketAddr, mut peers: Vec<SocketAddr>) -> impl Iter
     }
     let sources = peers.into_iter().filter_map(move |peer| advertised_address(None, listen, peer).ok());
     sources.filter(|source| !source.ip().is_unspecified())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_advertises_a_name_needs_no_default_route() {
+        assert!(no_route_warning(false, &[]).unwrap().ends_with("set network.advertise"));
+        assert_eq!(no_route_warning(true, &[]), None);
+        let warning = no_route_warning(true, &["192.0.2.10:7400".parse().unwrap()]).unwrap();
+        assert!(warning.contains("starting offline") && !warning.contains("network.advertise"), "{warning}");
+    }
 }
