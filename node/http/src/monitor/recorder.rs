@@ -104,6 +104,19 @@ impl MetricsRecorder {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::routing::Shedding;
+
+    #[test]
+    fn the_on_sale_dashboard_shows_every_route_that_holds_or_orders() {
+        let dashboard = include_str!("../../../../config/monitoring/on-sale.json");
+        let (_before, pattern) = dashboard.split_once(r#"route=~\""#).unwrap();
+        let shown: Vec<&str> = pattern.split_once('\\').unwrap().0.split('|').collect();
+        for route in routes::ALL {
+            let is_sale =
+                route.method == "POST" && matches!(route.policy().shedding, Shedding::Hold | Shedding::Order);
+            assert!(!is_sale || shown.contains(&route.path), "the latency panel omits {}", route.path);
+        }
+    }
 
     #[test]
     fn each_node_records_its_own_requests_by_route() {
