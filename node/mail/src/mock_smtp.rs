@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use mail_parser::MessageParser;
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
 
@@ -27,6 +28,7 @@ struct ServerState {
     left: usize,
     /// The reply to `MAIL` once `left` is 0.
     rejection: &'static str,
+    rejected_content: Option<&'static str>,
     hello_name: String,
     accepted: AcceptedEmails,
 }
@@ -40,6 +42,7 @@ impl MockSmtpServer {
         let state = Arc::new(Mutex::new(ServerState {
             left: takes,
             rejection: "421 4.3.2 closing for the night",
+            rejected_content: None,
             hello_name: String::new(),
             accepted: Arc::clone(&taken),
         }));
@@ -55,6 +58,11 @@ impl MockSmtpServer {
     /// Sets the reply to e-mails beyond the accepted number.
     pub fn reject_with(&self, reply: &'static str) {
         self.state.lock().rejection = reply;
+    }
+
+    /// Makes the server reply 554 to e-mails whose plain text contains `text`, like a spam filter.
+    pub fn reject_content(&self, text: &'static str) {
+        self.state.lock().rejected_content = Some(text);
     }
 
     /// Returns the name in the most recent `EHLO` command.
@@ -74,6 +82,11 @@ impl Mailbox for Mutex<ServerState> {
         let mut state = self.lock();
         state.left = state.left.checked_sub(1).ok_or(state.rejection)?;
         Ok(())
+    }
+
+    fn accepts(&self, message: &[u8]) -> bool {
+        let Some(text) = self.lock().rejected_content else { return true };
+        !MessageParser::default().parse(message).unwrap().body_text(0).unwrap().contains(text)
     }
 
     fn store(&self, from: String, _to: Vec<String>, message: Vec<u8>) {

@@ -32,6 +32,11 @@ pub(crate) trait Mailbox: Send + Sync {
         Ok(())
     }
 
+    /// Called for each complete message. False rejects it as spam.
+    fn accepts(&self, _message: &[u8]) -> bool {
+        true
+    }
+
     fn store(&self, from: String, to: Vec<String>, message: Vec<u8>);
 }
 
@@ -86,8 +91,12 @@ async fn handle_connection(mut stream: TcpStream, mailbox: &dyn Mailbox) -> io::
             "DATA" => {
                 writer.write_all(b"354 go on\r\n").await?;
                 let Some(message) = read_data(&mut reader).await? else { return Ok(()) };
-                mailbox.store(std::mem::take(&mut from), std::mem::take(&mut to), message);
-                "250 OK"
+                if mailbox.accepts(&message) {
+                    mailbox.store(std::mem::take(&mut from), std::mem::take(&mut to), message);
+                    "250 OK"
+                } else {
+                    "554 5.7.1 rejected as spam"
+                }
             }
             "QUIT" => {
                 writer.write_all(b"221 bye\r\n").await?;

@@ -33,6 +33,25 @@ struct PendingAnnouncement {
     recipients: BTreeSet<String>,
 }
 
+/// One attempt to empty the queue.
+struct Attempt<'a> {
+    mailer: &'a Mailer,
+    /// The current problems.
+    causes: &'a [HealthFinding],
+    /// The id of the sending node.
+    node: &'a str,
+    url: &'a str,
+    now_ms: u64,
+}
+
+#[derive(Clone, Copy)]
+enum Layout {
+    /// All of an operator's announcements, followed by the other open problems.
+    Combined,
+    /// Only the announcement at this position in the queue.
+    Separate(usize),
+}
+
 /// The contents of one e-mail.
 #[derive(Default)]
 struct Alert<'a> {
@@ -60,8 +79,8 @@ impl AlertQueue {
         self.retry_at_ms = 0;
     }
 
-    /// Sends each operator one e-mail with their announcements. A problem that `status` lacks waits until it returns
-    /// or ends.
+    /// Sends each operator one e-mail with their announcements, or one for each if that fails. A problem that `status`
+    /// lacks waits until it returns or ends.
     pub(super) async fn send(
         &mut self,
         mailer: &Mailer,
@@ -75,34 +94,19 @@ impl AlertQueue {
         }
         let mut causes = status.causes();
         causes.retain(is_announced);
+        let attempt = Attempt { mailer, causes: &causes, node: &status.answered_by, url, now_ms };
         let mut has_failed = false;
         for operator in operators {
-            let mut alert = Alert::default();
-            let mut included = Vec::new();
-            for PendingAnnouncement { announcement, recipients } in &mut self.pending {
-                if recipients.contains(operator) && alert.add(announcement, &causes) {
-                    included.push(recipients);
-                }
-            }
-            let Some(email) = alert.to_email(operator, &causes, &status.answered_by, url, now_ms) else {
+            if attempt.send(operator, &mut self.pending, Layout::Combined).await {
                 continue;
-            };
-            match mailer.send_alert(&email).await {
-                Ok(()) => tracing::info!(subject = email.subject, "e-mailed an alert to an operator"),
-                Err(SendError::Now { because }) => {
-                    tracing::warn!(because, "failed to e-mail an alert to an operator; will retry");
-                    has_failed = true;
-                    continue;
-                }
-                Err(SendError::Never { because } | SendError::NoMailbox { because }) => {
-                    tracing::error!(
-                        because,
-                        "failed to e-mail an alert; check the operator's e-mail address"
-                    );
-                }
             }
-            for recipients in included {
-                recipients.remove(operator);
+            if self.pending.len() == 1 {
+                has_failed = true;
+                continue;
+            }
+            // The server may object to the text of one announcement, which must not hold back the others.
+            for (index, pending) in self.pending.chunks_mut(1).enumerate() {
+                has_failed |= !attempt.send(operator, pending, Layout::Separate(index)).await;
             }
         }
         self.pending.retain(|pending| !pending.recipients.is_disjoint(operators));
@@ -112,6 +116,34 @@ impl AlertQueue {
         } else {
             self.failures = 0;
         }
+    }
+}
+
+impl Attempt<'_> {
+    /// Sends one e-mail with those of `pending` that the operator lacks. Returns false if it must be retried.
+    async fn send(&self, operator: &str, pending: &mut [PendingAnnouncement], layout: Layout) -> bool {
+        let mut alert = Alert::default();
+        let mut included = Vec::new();
+        for PendingAnnouncement { announcement, recipients } in pending {
+            if recipients.contains(operator) && alert.add(announcement, self.causes) {
+                included.push(recipients);
+            }
+        }
+        let Some(email) = alert.to_email(operator, self, layout) else { return true };
+        match self.mailer.send_alert(&email).await {
+            Ok(()) => tracing::info!(subject = email.subject, "e-mailed an alert to an operator"),
+            Err(SendError::Now { because }) => {
+                tracing::warn!(because, "failed to e-mail an alert to an operator; will retry");
+                return false;
+            }
+            Err(SendError::Never { because } | SendError::NoMailbox { because }) => {
+                tracing::error!(because, "failed to e-mail an alert; check the operator's e-mail address");
+            }
+        }
+        for recipients in included {
+            recipients.remove(operator);
+        }
+        true
     }
 }
 
@@ -136,15 +168,9 @@ impl<'a> Alert<'a> {
         true
     }
 
-    /// Returns `None` if there is nothing to announce. `node` is the sender.
-    fn to_email(
-        &self,
-        to: &str,
-        causes: &[HealthFinding],
-        node: &str,
-        url: &str,
-        now_ms: u64,
-    ) -> Option<Email> {
+    /// Returns `None` if there is nothing to announce.
+    fn to_email(&self, to: &str, attempt: &Attempt<'_>, layout: Layout) -> Option<Email> {
+        let Attempt { causes, node, url, now_ms, .. } = *attempt;
         let (label, headline) = match self.begun.first() {
             Some((cause, _since_ms)) => ("Problem", cause.words.as_str()),
             None => ("Resolved", self.ended.first()?.0),
@@ -168,8 +194,19 @@ impl<'a> Alert<'a> {
                 format_timestamp(*ended_ms)
             ));
         }
-        let others = causes.iter().filter(|other| self.begun.iter().all(|(cause, _since_ms)| cause != other));
-        paragraphs.extend(others.map(|other| format!("Still open:\n{}\n{}", other.words, other.action)));
+        let mut others =
+            causes.iter().filter(|other| self.begun.iter().all(|(cause, _since_ms)| cause != other));
+        let id = match layout {
+            Layout::Combined => {
+                paragraphs
+                    .extend(others.map(|other| format!("Still open:\n{}\n{}", other.words, other.action)));
+                format!("alert.{node}.{now_ms}")
+            }
+            Layout::Separate(index) => {
+                paragraphs.extend(others.next().map(|_other| "Other problems are still open.".to_owned()));
+                format!("alert.{node}.{now_ms}.{index}")
+            }
+        };
         if causes.is_empty() {
             paragraphs.push("The cluster is healthy.".to_owned());
         }
@@ -183,7 +220,7 @@ impl<'a> Alert<'a> {
         let escaped = text.replace('&', "&amp;").replace('<', "&lt;");
         Some(Email {
             to: to.to_owned(),
-            id: format!("alert.{node}.{now_ms}"),
+            id,
             subject: subject.chars().take(SUBJECT_CHARS_MAX).collect(),
             text,
             html: format!("<p>{}</p>", escaped.replace('\n', "<br>\n")),
@@ -252,11 +289,16 @@ mod tests {
         ProblemKey::of(&status_without(&["n3"]).causes()[0])
     }
 
-    #[test]
-    fn the_end_of_a_problem_lists_what_is_still_open() {
+    #[tokio::test]
+    async fn the_end_of_a_problem_lists_what_is_still_open() {
+        let fixture = Fixture::after_first_attempt().await;
         let alert = Alert { begun: Vec::new(), ended: vec![("A <b> is down. More.", 0)] };
-        let write =
-            |down| alert.to_email("ops@example.org", &status_without(down).causes(), "n1", URL, 0).unwrap();
+        let write = |down: &[&str]| {
+            let causes = status_without(down).causes();
+            let attempt =
+                Attempt { mailer: &fixture.mailer, causes: &causes, node: "n1", url: URL, now_ms: 0 };
+            alert.to_email("ops@example.org", &attempt, Layout::Combined).unwrap()
+        };
         let email = write(&["n3"]);
         assert_eq!(email.subject, "Resolved at tickets.example.com: A <b> is down");
         assert!(email.text.contains("Still open:\nn3 (node-n3) is not responding."), "{}", email.text);
@@ -269,6 +311,20 @@ mod tests {
         let mut fixture = Fixture::after_first_attempt().await;
         assert!(fixture.send(&["n3"], 14_999).await.is_empty());
         assert_eq!(fixture.send(&["n3"], 15_000).await, ["bob Problem"]);
+        assert!(fixture.queue.is_empty());
+    }
+
+    #[tokio::test]
+    async fn a_rejected_alert_does_not_hold_back_later_ones() {
+        let mut fixture = Fixture::after_first_attempt().await;
+        fixture.server.reject_content("node-n3");
+        let problem = ProblemKey::of(&status_without(&["n4"]).causes()[0]);
+        let end = Announcement::Ended { problem, words: "Offline.".to_owned(), ended_ms: 1 };
+        fixture.queue.push(end, &fixture.operators);
+        assert_eq!(fixture.send(&["n3"], 2).await, ["ann Resolved", "bob Resolved"]);
+
+        fixture.server.reject_content("another text");
+        assert_eq!(fixture.send(&["n3"], 60_000).await, ["bob Problem"]);
         assert!(fixture.queue.is_empty());
     }
 
