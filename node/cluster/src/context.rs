@@ -106,6 +106,7 @@ pub struct NodeContext {
     price_rule: RwLock<Option<PriceValidator>>,
     has_test_payments: AtomicBool,
     has_gateway: AtomicBool,
+    config_argument: OnceLock<String>,
     secret_files: OnceLock<SecretFiles>,
     settings_store: OnceLock<Arc<SettingsStore>>,
     catalog_quotas: OnceLock<CatalogQuotas>,
@@ -161,6 +162,7 @@ impl NodeContext {
             price_rule: RwLock::default(),
             has_test_payments: AtomicBool::new(false),
             has_gateway: AtomicBool::new(true),
+            config_argument: OnceLock::new(),
             secret_files: OnceLock::new(),
             settings_store: OnceLock::new(),
             catalog_quotas: OnceLock::new(),
@@ -195,6 +197,18 @@ impl NodeContext {
 
     pub(crate) fn has_replicated_settings(&self) -> bool {
         self.settings_store.get().is_some_and(|store| store.version() > 0)
+    }
+
+    /// Sets the result of [`config_argument`](Self::config_argument). Only the first call has an effect.
+    pub fn set_config_argument(&self, argument: String) {
+        self.config_argument.get_or_init(|| argument);
+    }
+
+    /// Returns the value of `--config` for commands that an operator should run on this node: the absolute path of its
+    /// configuration file, quoted for a shell, or `FILE` if it has none.
+    #[must_use]
+    pub fn config_argument(&self) -> &str {
+        self.config_argument.get().map_or("FILE", String::as_str)
     }
 
     /// Sets how the node reads and writes its secret files. Only the first call has an effect.

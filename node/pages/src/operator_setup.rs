@@ -99,7 +99,8 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
     }
     steps.push(step("launch-backup", "launch-backup-text", has_backup, "marquee backup"));
     steps.push(if mode == PaymentMode::Sandbox {
-        step("launch-live", "launch-live-text", is_live, "marquee go-live --config /etc/marquee/node.toml")
+        let command = format!("marquee go-live --config {}", context.config_argument());
+        step("launch-live", "launch-live-text", is_live, &command)
     } else {
         step("launch-live", "launch-live-permanent-text", is_live, "")
     });

@@ -15,6 +15,7 @@ use marquee_state::secret_files::SecretFiles;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
+use super::cluster::printed_commands::shell_quote;
 use super::cluster::rollback_report;
 use super::{
     CliError, allocator, build_runtime, load_extended_settings, load_file_settings, logging, output, signals,
@@ -104,6 +105,9 @@ async fn serve(
     let address = listener.local_addr()?;
     ClusterMembership::save_own_name(&settings.storage.data_dir, extended.advertised_name.as_ref())?;
     let node = Node::open_with_options(settings, Some(extended), address, options).await?;
+    if let Some(path) = config.and_then(|config| std::path::absolute(config).ok()) {
+        node.app().replica.context().set_config_argument(shell_quote(&path.to_string_lossy()));
+    }
     if let Some((net, source)) = node.net().zip(source) {
         net.settings_source.get_or_init(|| source);
     }

@@ -44,7 +44,8 @@ fn format_token(made: &JoinTokenBody) -> String {
             "{token}\n\nThis token lets one node join until {expires_at}. On the new node, run:\n  \
              marquee join {address} --token {token} --name NAME --region REGION --public-url URL\n\
              If it already has a configuration file, run this instead:\n  \
-             marquee cluster join {address} --token {token} --config /etc/marquee/node.toml\n"
+             marquee cluster join {address} --token {token} --config /etc/marquee/node.toml\n\
+             For a container, set MARQUEE_JOIN_TOKEN to the token instead.\n"
         ),
     }
 }

@@ -1,5 +1,7 @@
 //! Completes the recovery commands that the CLI prints, so that an operator can run them as printed.
 
+use std::path::Path;
+
 use super::ConnectionArgs;
 
 /// The commands that run on the same machine and with the same credentials as the command that prints them.
@@ -48,6 +50,12 @@ impl ConnectionOptions {
     }
 }
 
+/// Replaces the placeholder in `--config FILE` with the running command's own configuration file, if it has one.
+pub(super) fn fill_in_config(text: &str, config: Option<&Path>) -> String {
+    let Some(config) = config else { return text.to_owned() };
+    text.replace("--config FILE", &format!("--config {}", shell_quote(&config.to_string_lossy())))
+}
+
 /// Returns `text` as one word of a POSIX shell.
 pub(in crate::cli) fn shell_quote(text: &str) -> String {
     if text.chars().all(|letter| letter.is_ascii_alphanumeric() || "/._-:@+".contains(letter)) {
@@ -58,9 +66,17 @@ pub(in crate::cli) fn shell_quote(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
+
+    #[test]
+    fn the_placeholder_stays_unless_the_configuration_file_is_known() {
+        let text = "marquee cluster recover --config FILE --lost n2";
+        assert_eq!(fill_in_config(text, None), text);
+        assert_eq!(
+            fill_in_config(text, Some(Path::new("/srv/my node.toml"))),
+            "marquee cluster recover --config '/srv/my node.toml' --lost n2"
+        );
+    }
 
     #[test]
     fn commands_get_the_quoted_options_but_no_secret() {

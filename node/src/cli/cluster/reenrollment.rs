@@ -270,7 +270,7 @@ fn print_report(report: &Report) {
     };
     output::text(&format!(
         "\nNext steps:\n  1. Start the box office.\n  2. On a full node, run `marquee payments reconcile --plan --config \
-         /etc/marquee/node.toml`, and follow the steps that it prints.\n  3. {last_step}\n"
+         FILE` with that node's configuration file, and follow the steps that it prints.\n  3. {last_step}\n"
     ));
 }
 

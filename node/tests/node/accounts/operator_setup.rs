@@ -3,6 +3,7 @@
 use std::fs;
 use std::sync::Arc;
 
+use marquee_cluster::payment_mode::PaymentMode;
 use marquee_config::Seller;
 use marquee_node::accounts::Role;
 
@@ -35,6 +36,10 @@ async fn new_operator_lands_on_the_checklist() {
     for step in ["brand", "legal", "mail", "gateway", "seller", "event", "purchase", "backup", "live"] {
         assert_step(&page, step, false);
     }
+
+    PaymentMode::Sandbox.store(&node.app.replica, 0).await.unwrap();
+    node.app.replica.context().set_config_argument("node-a.toml".to_owned());
+    assert!(body_text(&browser.get("/cluster/setup").await).contains("marquee go-live --config node-a.toml"));
     node.close().await;
 }
 

@@ -33,6 +33,14 @@ struct PendingAnnouncement {
     recipients: BTreeSet<String>,
 }
 
+/// The ways to get the current status from the sending node.
+#[derive(Clone, Copy)]
+pub(super) struct Sender<'a> {
+    pub(super) url: &'a str,
+    /// The value of `--config` on that node.
+    pub(super) config: &'a str,
+}
+
 /// One attempt to empty the queue.
 struct Attempt<'a> {
     mailer: &'a Mailer,
@@ -40,7 +48,7 @@ struct Attempt<'a> {
     causes: &'a [HealthFinding],
     /// The id of the sending node.
     node: &'a str,
-    url: &'a str,
+    sender: Sender<'a>,
     now_ms: u64,
 }
 
@@ -86,7 +94,7 @@ impl AlertQueue {
         mailer: &Mailer,
         operators: &BTreeSet<String>,
         status: &ClusterStatusBody,
-        url: &str,
+        sender: Sender<'_>,
         now_ms: u64,
     ) {
         if now_ms < self.retry_at_ms {
@@ -94,7 +102,7 @@ impl AlertQueue {
         }
         let mut causes = status.causes();
         causes.retain(is_announced);
-        let attempt = Attempt { mailer, causes: &causes, node: &status.answered_by, url, now_ms };
+        let attempt = Attempt { mailer, causes: &causes, node: &status.answered_by, sender, now_ms };
         let mut has_failed = false;
         for operator in operators {
             if attempt.send(operator, &mut self.pending, Layout::Combined).await {
@@ -170,7 +178,7 @@ impl<'a> Alert<'a> {
 
     /// Returns `None` if there is nothing to announce.
     fn to_email(&self, to: &str, attempt: &Attempt<'_>, layout: Layout) -> Option<Email> {
-        let Attempt { causes, node, url, now_ms, .. } = *attempt;
+        let Attempt { causes, node, sender: Sender { url, config }, now_ms, .. } = *attempt;
         let (label, headline) = match self.begun.first() {
             Some((cause, _since_ms)) => ("Problem", cause.words.as_str()),
             None => ("Resolved", self.ended.first()?.0),
@@ -211,8 +219,8 @@ impl<'a> Alert<'a> {
             paragraphs.push("The cluster is healthy.".to_owned());
         }
         paragraphs.push(format!(
-            "For the current status, open {url}/operator or run this command on a node:\n\
-             marquee cluster status --config /etc/marquee/node.toml\n\
+            "For the current status, open {url}/operator or run this command on node {node}:\n\
+             marquee cluster status --config {config}\n\
              The other commands need the same --config option."
         ));
         paragraphs.push(format!("Marquee node {node} sent this e-mail to all operators.\n"));
@@ -237,7 +245,7 @@ mod tests {
     use super::*;
     use crate::cluster::causes::tests::status_without;
 
-    const URL: &str = "https://tickets.example.com";
+    const SENDER: Sender<'static> = Sender { url: "https://tickets.example.com", config: "/srv/node.toml" };
 
     /// A queue for two operators. Its SMTP server accepts the first e-mail, and then asks for retries.
     struct Fixture {
@@ -272,7 +280,7 @@ mod tests {
         /// Returns the recipient and the subject's first word of each e-mail that the attempt delivers.
         async fn send(&mut self, down: &[&str], now_ms: u64) -> Vec<String> {
             let before = self.server.taken.lock().len();
-            self.queue.send(&self.mailer, &self.operators, &status_without(down), URL, now_ms).await;
+            self.queue.send(&self.mailer, &self.operators, &status_without(down), SENDER, now_ms).await;
             let mut delivered = Vec::new();
             for email in &self.server.taken.lock()[before..] {
                 let text = String::from_utf8_lossy(&email.1);
@@ -296,12 +304,13 @@ mod tests {
         let write = |down: &[&str]| {
             let causes = status_without(down).causes();
             let attempt =
-                Attempt { mailer: &fixture.mailer, causes: &causes, node: "n1", url: URL, now_ms: 0 };
+                Attempt { mailer: &fixture.mailer, causes: &causes, node: "n1", sender: SENDER, now_ms: 0 };
             alert.to_email("ops@example.org", &attempt, Layout::Combined).unwrap()
         };
         let email = write(&["n3"]);
         assert_eq!(email.subject, "Resolved at tickets.example.com: A <b> is down");
         assert!(email.text.contains("Still open:\nn3 (node-n3) is not responding."), "{}", email.text);
+        assert!(email.text.contains("on node n1:\nmarquee cluster status --config /srv/node.toml\n"));
         assert!(!email.text.contains("healthy") && !email.html.contains("<b>"));
         assert!(write(&[]).text.contains("The cluster is healthy."));
     }

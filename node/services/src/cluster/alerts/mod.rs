@@ -24,7 +24,7 @@ use marquee_state::partition::Partition;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
-use self::emails::AlertQueue;
+use self::emails::{AlertQueue, Sender};
 use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
 use super::{ExtendedCondition, ExtendedConditionKind, collect_cluster_status};
@@ -105,7 +105,8 @@ impl AlertState {
             notify_venue_owners(services, &announcement).await;
             self.queue.push(announcement, &operators);
         }
-        self.queue.send(&mailer, &operators, &status, services.public_url(), now_ms).await;
+        let sender = Sender { url: services.public_url(), config: context.config_argument() };
+        self.queue.send(&mailer, &operators, &status, sender, now_ms).await;
     }
 
     /// A group that does not respond keeps its earlier list.

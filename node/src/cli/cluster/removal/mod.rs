@@ -10,12 +10,13 @@ use std::process::ExitCode;
 
 use clap::Args;
 use marquee_http::cluster::status_types::{ChangePlanBody, ClusterStatusBody};
-use plan::{CONFIG_PATH, RemovalPlan, Step};
+use plan::{RemovalPlan, Step};
 use serde_json::json;
 use steps::StepRunner;
 
 use super::changes::{format_change, submit_change};
 use super::client::{OperatorClient, is_refusal};
+use super::printed_commands::fill_in_config;
 use super::rollback_report::RollbackReport;
 use super::show::ALL_VENUES_LIMIT;
 use super::{ChangeArgs, encode_path_segment, with_client};
@@ -68,7 +69,8 @@ async fn remove(client: &mut OperatorClient, args: &RemoveArgs) -> Result<ExitCo
         Err(error) => return Err(error),
     };
     let cluster = client.fetch_status(ALL_VENUES_LIMIT).await?;
-    let plan = RemovalPlan::new(&cluster, &node_id(&cluster, &args.of));
+    let plan = RemovalPlan::new(&cluster, &node_id(&cluster, &args.of))
+        .map_err(|advice| fill_in_config(&advice, asking.config.as_deref()));
     if refusal.is_none() && !args.yes && !args.accept_loss {
         let result = submit_change(client, ("POST", &path), None, *is_plan, asking.json).await;
         match plan {
@@ -78,10 +80,7 @@ async fn remove(client: &mut OperatorClient, args: &RemoveArgs) -> Result<ExitCo
         }
         return result;
     }
-    let config = asking.config.as_deref().and_then(|path| path.to_str()).unwrap_or(CONFIG_PATH);
-    let plan = plan.map_err(|advice| {
-        CliError::new(format!("nothing was changed: {}", advice.replace(CONFIG_PATH, config)))
-    })?;
+    let plan = plan.map_err(|advice| CliError::new(format!("nothing was changed: {advice}")))?;
     if let Some(refusal) = refusal.filter(|_refusal| plan.steps.is_empty()) {
         return Err(refusal);
     }

@@ -3,9 +3,6 @@
 
 use marquee_http::cluster::status_types::{ClusterStatusBody, GroupStatusBody, NodeStatusBody, PlanStepBody};
 
-/// The path of a packaged node's configuration file, for commands in error messages.
-pub(super) const CONFIG_PATH: &str = "/etc/marquee/node.toml";
-
 /// One step. Venues, nodes and groups are given by id.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
@@ -282,7 +279,7 @@ fn check_quorums(cluster: &ClusterStatusBody) -> Result<(), String> {
     }
     Err(format!(
         "{} has no quorum. Start the nodes that are down, which loses no data. If they are permanently lost, run \
-         `marquee cluster recover --config {CONFIG_PATH} --lost {}` on a surviving full node",
+         `marquee cluster recover --config FILE --lost {}` on a surviving full node",
         group.id,
         lost.join(" ")
     ))
