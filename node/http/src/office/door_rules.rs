@@ -65,6 +65,14 @@ struct DoorRulesQuery {
     performance_id: Option<PerformanceId>,
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+struct DoorRulesUpdateQuery {
+    /// Whether the venue's new rules also reach its unfinished performances whose own rules differ only in the admission
+    /// window. They keep their window. Ignored with `performance_id`.
+    update_performances: Option<bool>,
+}
+
 impl Default for DoorRules {
     fn default() -> Self {
         let rules = Self::from(AdmissionRules::default());
@@ -112,7 +120,7 @@ async fn read_door_rules(
 /// Set the door rules
 #[utoipa::path(
     put, path = routes::DOOR_RULES_PUT.path, tag = "box office", request_body = DoorRules,
-    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), DoorRulesQuery),
+    params(("id" = String, Path, description = "The box office's id, or a venue's id for its own box office"), DoorRulesQuery, DoorRulesUpdateQuery),
     responses((status = 204, description = "The rules apply from the next scan")),
 )]
 async fn put_door_rules(
@@ -120,6 +128,7 @@ async fn put_door_rules(
     Id(OfficePathId(id)): Id<OfficePathId>,
     caller: Caller,
     Query(of): Query<DoorRulesQuery>,
+    Query(update): Query<DoorRulesUpdateQuery>,
     Json(form): Json<DoorRules>,
 ) -> Result<StatusCode, Problem> {
     require_manager(&app, &caller, id)?;
@@ -151,7 +160,7 @@ async fn put_door_rules(
         has_default_closing: follows_end,
         is_per_day: form.is_per_day,
     };
-    if of.performance_id.is_none() {
+    if of.performance_id.is_none() && update.update_performances == Some(true) {
         admission_window::update_slots(&app.replica, id, &rules).await?;
     }
     door::set_rules(&app.replica, id, of.performance_id, rules).await?;

@@ -19,10 +19,11 @@ import { part, read, renderedPart } from "./section.js";
  */
 export function doorRules(office, performance, changed) {
   const path = `/v1/offices/${office.id}/rules${performance ? `?performance_id=${performance}` : ""}`;
+  const updatePath = performance ? path : `${path}?update_performances=true`;
   const edit = async (/** @type {() => Promise<void>} */ refresh) => {
     const [rules, dates] = await Promise.all([read(path), datesOf(read, office)]);
     const prices = dates.filter(({ id }) => !performance || id === performance).flatMap((date) => date.prices);
-    editRules(rules, prices.map((price) => price.price_category), (next) => call("PUT", path, next).then(refresh).then(changed));
+    editRules(rules, prices.map((price) => price.price_category), (next) => call("PUT", updatePath, next).then(refresh).then(changed));
   };
   return renderedPart(performance ? "performance-rules" : "venue-rules", { edit }, { isLazy: Boolean(performance) });
 }

@@ -166,11 +166,12 @@ async fn slots_share_the_hall_only_with_their_own_event_and_get_the_window_once(
     assert_eq!((&rules["opens_minutes_before"], &rules["closes_after_end"]), (&Value::Null, &json!(true)));
 
     let own_rules = format!("{venue_rules}?performance_id={}", ids[1]);
-    for (path, entries) in [(&own_rules, 5), (&venue_rules, 3)] {
+    let with_performances = format!("{venue_rules}?update_performances=true");
+    for (path, entries) in [(&own_rules, 5), (&with_performances, 3), (&venue_rules, 4)] {
         let rules = json!({"entries": entries, "closes_minutes_after": 45});
         assert_eq!(send_as_organizer(&museum.show, "PUT", path, &rules).await.status, 204);
     }
-    for (id, expected) in [(&ids[0], [20, 3]), (&ids[1], [45, 5]), (&later[0], [45, 3])] {
+    for (id, expected) in [(&ids[0], [20, 3]), (&ids[1], [45, 5]), (&later[0], [45, 4])] {
         let rules = museum.door_rules(id).await;
         assert_eq!(json!([rules["closes_minutes_after"], rules["entries"]]), json!(expected));
     }
