@@ -37,21 +37,28 @@ static RENDER_PERMITS: LazyLock<Semaphore> =
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub struct PaperSizeQuery {
-    /// `a4`: two tickets per A4 page; `home`: one ticket per page, to be folded twice; `receipt`: an 80 mm roll. The
-    /// default is two tickets per page. It and `home` use US Letter if that is usual in the venue's country.
+    /// `a4`: two tickets per A4 page; `home`: one ticket per A4 page, to be folded twice; `receipt`: an 80 mm roll.
     #[serde(default)]
     #[param(example = "a4")]
     size: String,
+    #[serde(skip)]
+    uses_local_paper: bool,
 }
 
 #[derive(Clone, Copy)]
 struct Paper {
     format: PaperFormat,
-    /// Whether the caller asked for A4, whatever the venue's country.
-    is_a4: bool,
+    /// Whether the venue's country decides between A4 and US Letter. Otherwise, pages are A4.
+    is_local: bool,
 }
 
 impl PaperSizeQuery {
+    /// Selects US Letter if that is usual in the venue's country, unless the query asks for `a4`.
+    #[must_use]
+    pub fn with_local_paper(self) -> Self {
+        Self { uses_local_paper: self.size != "a4", ..self }
+    }
+
     fn parse_size(&self) -> Result<PaperFormat, Problem> {
         match self.size.as_str() {
             "" => Ok(PaperFormat::default()),
@@ -93,7 +100,7 @@ pub async fn orders_pdf_response(
     query: &PaperSizeQuery,
     texts: Texts,
 ) -> Result<Response, Problem> {
-    let paper = Paper { format: query.parse_size()?, is_a4: query.size == "a4" };
+    let paper = Paper { format: query.parse_size()?, is_local: query.uses_local_paper };
     let printed = render_on_paper(app, orders, only, asker, paper, texts).await?;
     let (bytes, order) = printed.zip(orders.first()).ok_or_else(|| {
         let words = "the order has no valid ticket that you hold";
@@ -143,7 +150,22 @@ pub async fn render_orders_pdf(
     paper: PaperFormat,
     texts: Texts,
 ) -> Result<Option<Vec<u8>>, Problem> {
-    render_on_paper(app, orders, only, asker, Paper { format: paper, is_a4: false }, texts).await
+    render_on_paper(app, orders, only, asker, Paper { format: paper, is_local: false }, texts).await
+}
+
+/// Like [`render_orders_pdf`], with two tickets per page of the paper that is usual in the venue's country.
+///
+/// # Errors
+/// If rendering fails.
+pub async fn render_orders_on_local_paper(
+    app: &App,
+    orders: &[Order],
+    only: Option<u8>,
+    asker: &CallerCredentials,
+    texts: Texts,
+) -> Result<Option<Vec<u8>>, Problem> {
+    let paper = Paper { format: PaperFormat::default(), is_local: true };
+    render_on_paper(app, orders, only, asker, paper, texts).await
 }
 
 async fn render_on_paper(
@@ -175,7 +197,7 @@ async fn render_on_paper(
     sheets.retain(|sheet| !sheet.tickets.is_empty());
     let Some(order) = orders.first().filter(|_order| !sheets.is_empty()) else { return Ok(None) };
     let mut seller = printable_seller(app, order, texts).await?;
-    if paper.is_a4 {
+    if !paper.is_local {
         seller.use_paper_of("");
     }
     run_render_job(move || ticket::render_bookings_pdf(&sheets, &seller, paper.format)).await.map(Some)

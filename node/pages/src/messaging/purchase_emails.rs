@@ -8,12 +8,11 @@ use marquee_http::Problem;
 use marquee_http::selling::guest_tokens;
 use marquee_http::selling::purchase_details::{ItemState, PurchaseDetails};
 use marquee_http::selling::sold_cards::render_sold_cards;
-use marquee_http::selling::ticket_pdf::render_orders_pdf;
+use marquee_http::selling::ticket_pdf::render_orders_on_local_paper;
 use marquee_ledger::change::OrderNotice;
 use marquee_ledger::commerce::{Item, PurchaseCancellation, PurchaseState};
 use marquee_ledger::{Order, OrderId, PerformanceId};
 use marquee_mail::Attachment;
-use marquee_print::ticket::PaperFormat;
 use marquee_services::messaging::notice_scope::{concerned_orders, refunds_paid_together};
 use marquee_services::selling::permissions::OrderRole;
 use marquee_state::accounts::EmailAddress;
@@ -268,9 +267,7 @@ impl MessageComposer {
         let dated = about.items.iter().filter(|item| item.date.is_some());
         let dated: Vec<Order> = dated.map(|item| item.order.clone()).collect();
         let mut attachments = Vec::new();
-        if let Some(pdf) =
-            render_orders_pdf(&self.0, &dated, None, &buyer, PaperFormat::default(), texts).await?
-        {
+        if let Some(pdf) = render_orders_on_local_paper(&self.0, &dated, None, &buyer, texts).await? {
             let calendar =
                 render_orders_calendar(&self.0, &dated, &self.0.shop_url(), |other| self.booking_url(other))?;
             attachments = ticket_attachments(texts, pdf, calendar);

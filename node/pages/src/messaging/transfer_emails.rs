@@ -2,13 +2,12 @@
 
 use marquee_http::api::display_text::format_seat_with_kind;
 use marquee_http::selling::purchase_details::PurchaseDetails;
-use marquee_http::selling::ticket_pdf::render_tickets_pdf;
+use marquee_http::selling::ticket_pdf::render_orders_on_local_paper;
 use marquee_http::{Problem, selling::bookings, selling::guest_tokens};
 use marquee_ledger::change::{OrderNotice, TicketNotice};
 use marquee_ledger::order::{Ticket, TicketStatus, TicketTransfer};
 use marquee_ledger::{Order, TicketId};
 use marquee_mail::Attachment;
-use marquee_print::ticket::PaperFormat;
 use marquee_services::selling::permissions::{CallerCredentials, transfer_token};
 use marquee_state::accounts::{EmailAddress, Roles};
 use marquee_state::messages::{Message, has_email};
@@ -142,7 +141,8 @@ impl MessageComposer {
         let id = order.id.ticket(index);
         let page = format!("{}/tickets/{id}", self.0.shop_url());
         let printed =
-            render_tickets_pdf(&self.0, order, Some(index), &asker, PaperFormat::default(), texts).await?;
+            render_orders_on_local_paper(&self.0, std::slice::from_ref(order), Some(index), &asker, texts)
+                .await?;
         let Some(pdf) = printed else { return Ok(Vec::new()) };
         let valid = [(usize::from(index), ticket)];
         let calendar =

@@ -29,6 +29,7 @@ pub(crate) async fn download_tickets_pdf(
     Query(query): Query<PaperSizeQuery>,
 ) -> Result<Response, Problem> {
     let (orders, credentials) = dated_orders(&page_context, id)?;
+    let query = query.with_local_paper();
     orders_pdf_response(&page_context.app, &orders, None, &credentials, &query, page_context.texts()).await
 }
 

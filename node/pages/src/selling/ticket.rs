@@ -427,7 +427,7 @@ pub(crate) async fn download_pdf(
         &order,
         Some(index),
         &credentials,
-        &query,
+        &query.with_local_paper(),
         page_context.texts(),
     )
     .await

@@ -42,9 +42,13 @@ async fn ticket_pdfs_are_only_for_authorized_callers() {
         assert_eq!((printed.status.as_u16(), count_pdf_pages(&printed)), (200, count), "{size}");
     }
     // The venue is in the United States, where paper is 612 points wide.
-    for (size, is_letter) in [("", true), ("home", true), ("a4", false)] {
-        let printed = show.get(&format!("{path}?size={size}"), &token).await;
-        assert_eq!(String::from_utf8_lossy(&printed.body).contains("0 0 612 792"), is_letter, "{size}");
+    let is_letter = |body: &[u8]| String::from_utf8_lossy(body).contains("0 0 612 792");
+    let cookie = format!("marquee_order={}", token[0].1);
+    for (size, is_local) in [("", true), ("home", true), ("a4", false)] {
+        let from_api = show.get(&format!("{path}?size={size}"), &token).await;
+        let from_page =
+            show.get(&format!("/bookings/{id}/tickets.pdf?size={size}"), &[("cookie", &cookie)]).await;
+        assert_eq!((is_letter(&from_api.body), is_letter(&from_page.body)), (false, is_local), "{size}");
     }
     show.get(&format!("{path}?size=poster"), &token).await.assert_problem(400, "invalid-query");
 
