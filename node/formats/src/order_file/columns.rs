@@ -104,6 +104,7 @@ const CONTACT_FIELDS: [(Field, Field); 13] = [
     (Field::Note, Field::Note),
     (Field::Note2, Field::Note),
 ];
+const PLURAL_SEAT_NAMES: [&str; 5] = ["seats", "platze", "sitzplatze", "asientos", "butacas"];
 /// Exports with several postal addresses put one of these before the column names. The earliest one wins.
 const ADDRESS_PREFIXES: [&str; 7] =
     ["", "mailing", "home", "billing", "shipping", "invoiceaddress", "rechnungsadresse"];
@@ -131,6 +132,14 @@ pub(crate) trait SheetField: Copy + Ord + 'static {
     /// The field whose column decides which of several postal addresses is read.
     const STREET: Option<Self> = None;
 
+    /// Removes the detected columns that may mean something else. `names` are normalized.
+    fn remove_ambiguous(
+        _names: &[String],
+        _chosen: &BTreeMap<String, String>,
+        _positions: &mut BTreeMap<Self, usize>,
+    ) {
+    }
+
     fn from_column(name: &str) -> Option<Self> {
         let name = normalize(name);
         let found = Self::ALIASES
@@ -156,6 +165,24 @@ impl SheetField for Field {
     const CHECK_IN: Option<Self> = Some(Self::CheckedIn);
     const CONTACT_FIELDS: &'static [(Self, Self)] = &CONTACT_FIELDS;
     const STREET: Option<Self> = Some(Self::Address);
+
+    /// A column such as `Seats` may count tickets. It has seat numbers only beside a row, and if no other field uses it.
+    fn remove_ambiguous(
+        names: &[String],
+        chosen: &BTreeMap<String, String>,
+        positions: &mut BTreeMap<Self, usize>,
+    ) {
+        let Some(&position) = positions.get(&Self::Seat) else { return };
+        if chosen.contains_key(Self::Seat.api_name())
+            || !PLURAL_SEAT_NAMES.contains(&names[position].as_str())
+        {
+            return;
+        }
+        let is_shared = positions.values().filter(|used| **used == position).count() > 1;
+        if is_shared || !positions.contains_key(&Self::Row) {
+            positions.remove(&Self::Seat);
+        }
+    }
 }
 
 /// Another ticket shop's export.
@@ -243,6 +270,7 @@ impl<F: SheetField> Columns<F> {
             };
             positions.extend(position.map(|position| (field, position)));
         }
+        F::remove_ambiguous(&normalized, chosen, &mut positions);
         detect_contacts(&normalized, chosen, &mut positions);
         let has_check_in_lists = find_any(CHECK_IN_LISTS)
             .zip(F::CHECK_IN)
@@ -288,4 +316,24 @@ fn normalize(name: &str) -> String {
         return String::new();
     }
     split_currency(name).map_or_else(|| fold(name), |(name, _unit)| fold(&name)).replace(' ', "")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_column_named_seats_has_seat_numbers_only_beside_a_row() {
+        for (header, chosen_field, has_seats) in [
+            (["Row", "Seats"], None, true),
+            (["Area", "Seats"], None, false),
+            (["Row", "Seats"], Some("quantity"), false),
+            (["Area", "Seats"], Some("seat"), true),
+        ] {
+            let chosen =
+                chosen_field.into_iter().map(|field| (field.to_owned(), "Seats".to_owned())).collect();
+            let columns = Columns::<Field>::new(&StringRecord::from(header.to_vec()), &chosen).unwrap();
+            assert_eq!(columns.has(Field::Seat), has_seats, "{header:?} {chosen_field:?}");
+        }
+    }
 }
