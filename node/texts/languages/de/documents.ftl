@@ -25,5 +25,5 @@ printed-changes = Ändern sich Zeit oder Ort, schreiben wir an die Adresse Ihrer
 printed-fold-hint = Falten Sie das Blatt zweimal, mit dem Code nach außen, und bringen Sie es mit.
 printed-fold = Hier falten
 attachment-tickets = tickets
-attachment-calendar = kalender
-attachment-cards = gutscheine
+attachment-calendar = calendar
+attachment-cards = gift-cards

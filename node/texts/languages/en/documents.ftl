@@ -27,7 +27,7 @@ printed-admits = This ticket admits one person, once. Show the code on paper or 
 printed-changes = If the time or venue changes, we will e-mail the address on your booking. Your ticket stays valid.
 printed-fold-hint = Fold the page twice, with the code outside, and bring it along.
 printed-fold = Fold here
-# The names of e-mail attachments, without the extension.
+# The names of e-mail attachments, without the extension. German and Spanish keep these, because mail filters rely on them.
 attachment-tickets = tickets
 attachment-calendar = calendar
 attachment-cards = gift-cards
