@@ -118,8 +118,8 @@ fn nodes_table(cluster: &ClusterStatus) -> Table {
         "name",
         "region",
         "zone",
-        "kind",
         "state",
+        "kind",
         "rtt#",
         "load#",
         "leader of",
@@ -141,8 +141,8 @@ fn nodes_table(cluster: &ClusterStatus) -> Table {
             node.name.clone(),
             node.region.clone(),
             node.zone.clone(),
-            if cluster.is_box_office(&node.id) { "box office" } else { "regional" }.to_owned(),
             format_node_state(node),
+            if cluster.is_box_office(&node.id) { "box office" } else { "regional" }.to_owned(),
             round_trip,
             load,
             dash_if_empty(node.homes.join(" ")),
@@ -469,10 +469,10 @@ mod tests {
     fn nodes_render_as_a_table() {
         assert_eq!(
             render_nodes(&sample_cluster()).words,
-            "NODE  NAME      REGION    ZONE  KIND      STATE         RTT  LOAD  LEADER OF  REPLICAS  VERSION  ADDRESS\n\
-             n1    us-east   us-east   a     regional  alive        here  12 %  g1                2  0.1.0    http://us-east.test\n\
-             n2    eu-west   eu-west   a     regional  draining  76.2 ms     –  –                 2  0.1.0    http://eu-west.test\n\
-             n3    ap-south  ap-south  a     regional  DOWN            –     –  –                 2  0.1.0    http://ap-south.test\n"
+            "NODE  NAME      REGION    ZONE  STATE     KIND          RTT  LOAD  LEADER OF  REPLICAS  VERSION  ADDRESS\n\
+             n1    us-east   us-east   a     alive     regional     here  12 %  g1                2  0.1.0    http://us-east.test\n\
+             n2    eu-west   eu-west   a     draining  regional  76.2 ms     –  –                 2  0.1.0    http://eu-west.test\n\
+             n3    ap-south  ap-south  a     DOWN      regional        –     –  –                 2  0.1.0    http://ap-south.test\n"
         );
     }
 
@@ -494,7 +494,7 @@ mod tests {
         cluster.venues[1].id = VenueId(7 << 48).to_string();
         cluster.venues[1].group = "g3".to_owned();
         assert!(render_status(&cluster).words.contains("2 of 3 nodes (including 1 box office) alive"));
-        assert!(render_nodes(&cluster).words.contains("box office  DOWN"));
+        assert!(render_nodes(&cluster).words.contains("DOWN      box office"));
         let venues = render_venues(&cluster, Some("g3")).words;
         assert!(
             venues.contains(" 7  Hall v2  Oakland  g3     n3 ap-south (box office, OFFLINE)"),
