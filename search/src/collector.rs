@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
 
 use jiff::Timestamp;
-use tantivy::query::{EnableScoring, Query as TantivyQuery};
-use tantivy::{DocId, TERMINATED, TantivyError};
+use tantivy::query::{EnableScoring, Query as TantivyQuery, Scorer};
+use tantivy::{DocId, Score, SegmentReader, TERMINATED, TantivyError};
 
 use crate::audience::Audience;
 use crate::columns::{ResultId, SegmentColumns};
@@ -19,8 +19,8 @@ use crate::venue_days::{ClockFilter, StartFilter, StartWindow};
 /// Callback that returns whether tickets are available for an event at a venue and start time.
 pub type AvailabilityCheck<'a> = &'a dyn Fn(DocumentKey, Timestamp) -> bool;
 
-/// Lower bound for the length of one degree of latitude, in kilometers.
-const KM_PER_DEG_MIN: f64 = 110.5;
+/// The number of matches whose values are [prefetched](SegmentColumns::prefetch) together.
+const BATCH_DOCS: usize = 64;
 
 const SECONDS_PER_DAY: f32 = 86_400.0;
 
@@ -104,14 +104,9 @@ impl ExactFilters {
             return Some(self.origin.and_then(|origin| Some(origin.distance_km(columns.point(doc)?))));
         };
         let point = columns.point(doc)?;
-        let lat_apart_km = (point.lat_deg() - area.middle.lat_deg()).abs() * KM_PER_DEG_MIN;
-        if lat_apart_km > area.radius_km {
-            return None;
-        }
-        let from_middle = area.middle.distance_km(point);
+        let from_middle = area.middle.distance_within_km(point, area.radius_km)?;
         let elsewhere = self.origin.filter(|origin| *origin != area.middle);
-        (from_middle <= area.radius_km)
-            .then(|| Some(elsewhere.map_or(from_middle, |origin| origin.distance_km(point))))
+        Some(Some(elsewhere.map_or(from_middle, |origin| origin.distance_km(point))))
     }
 
     /// Returns `None` if the document is filtered out, and otherwise its first matching start if it has any.
@@ -245,19 +240,17 @@ pub(crate) fn collect_matches(
         EnableScoring::disabled_from_searcher(searcher)
     };
     let weight = query.weight(scoring)?;
+    let mut batch = Vec::with_capacity(BATCH_DOCS);
     for (nth, (segment, columns)) in searcher.segment_readers().iter().zip(&snapshot.columns).enumerate() {
-        let alive = segment.alive_bitset();
         let mut scorer = weight.scorer(segment, 1.0)?;
-        let mut doc = scorer.doc();
-        while doc != TERMINATED {
-            let is_alive = alive.is_none_or(|alive| alive.is_alive(doc));
-            if let Some(fit) = is_alive.then(|| exact.match_document(columns, doc, is_available)).flatten() {
-                // Scoring is the most expensive step, so it runs after the filters.
-                let text = if order.has_text { scorer.score() } else { 0.0 };
-                let rank = order.rank(columns, doc, &fit, text);
+        while scorer.doc() != TERMINATED {
+            fill_batch(&mut batch, &mut *scorer, segment, order.has_text);
+            columns.prefetch(batch.iter().map(|(doc, _text)| *doc));
+            for (doc, text) in batch.drain(..) {
+                let Some(fit) = exact.match_document(columns, doc, is_available) else { continue };
                 seen(nth, doc, fit.group);
                 let best = RankedDocument {
-                    rank,
+                    rank: order.rank(columns, doc, &fit, text),
                     kind: fit.kind,
                     // The number of segments always fits in a `u32`.
                     segment: u32::try_from(nth).unwrap_or(u32::MAX),
@@ -267,10 +260,25 @@ pub(crate) fn collect_matches(
                 };
                 kept.insert_if_better(fit.group, best);
             }
-            doc = scorer.advance();
         }
     }
     Ok(kept.into_groups())
+}
+
+/// Adds the scorer's next documents to `batch`, with their text scores. Deleted documents are skipped.
+fn fill_batch(
+    batch: &mut Vec<(DocId, Score)>,
+    scorer: &mut dyn Scorer,
+    segment: &SegmentReader,
+    has_text: bool,
+) {
+    let mut doc = scorer.doc();
+    while doc != TERMINATED && batch.len() < BATCH_DOCS {
+        if !segment.is_deleted(doc) {
+            batch.push((doc, if has_text { scorer.score() } else { 0.0 }));
+        }
+        doc = scorer.advance();
+    }
 }
 
 /// Ranking parameters.
@@ -313,7 +321,7 @@ impl RankingParams {
 
     /// Multiplies the text score by factors for popularity, rating, time until the start, and distance.
     fn relevance(&self, columns: &SegmentColumns, doc: DocId, fit: &FilterMatch, text: f32) -> f32 {
-        let popularity = (1.0 + columns.popularity(doc) as f32).ln();
+        let popularity = columns.log_popularity(doc);
         let rating = (columns.rating(doc) as f32 - 3.5) * 0.05;
         let soon = fit.start.map_or(0.9, |start| {
             let days = (start - self.now).max(0) as f32 / SECONDS_PER_DAY;

@@ -1,4 +1,9 @@
 //! Fast-field columns of a segment, opened once and shared by all searches.
+//!
+//! The columns are compressed, and reading one costs about as much as scoring a match. The values that every match needs
+//! are therefore decoded into memory: 32 bytes per document, and 8 per start time.
+
+use std::ops::Range;
 
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::{DocId, SegmentReader, TantivyError};
@@ -15,14 +20,26 @@ pub(crate) struct ResultId {
     pub(crate) class: EntityClass,
 }
 
+/// The decoded values of one document. The alignment keeps them in one cache line.
+#[repr(align(32))]
+struct Row {
+    id: u128,
+    /// Positions in [`SegmentColumns::starts`].
+    starts: Range<u32>,
+    log_popularity: f32,
+    rating_thousandths: u16,
+    kind: Kind,
+    has_late_sales: bool,
+}
+
 /// One segment's columns.
 pub(crate) struct SegmentColumns {
-    group_high: Column<u64>,
-    group_low: Column<u64>,
+    /// By document id.
+    rows: Vec<Row>,
+    /// The start times of all documents. Those of one document are sorted.
+    starts: Vec<i64>,
     at_high: Column<u64>,
     at_low: Column<u64>,
-    kind: Column<u64>,
-    starts: Column<i64>,
     late_starts: Column<i64>,
     late_ends: Column<i64>,
     lat: Column<i64>,
@@ -34,7 +51,6 @@ pub(crate) struct SegmentColumns {
     accessibility: Column<u64>,
     suitability: Column<u64>,
     popularity: Column<u64>,
-    rating: Column<u64>,
     fingerprint: Column<u64>,
     /// `None` if no document in the segment has a value.
     pub(crate) genres: Option<StrColumn>,
@@ -44,13 +60,12 @@ pub(crate) struct SegmentColumns {
 impl SegmentColumns {
     pub(crate) fn open(segment: &SegmentReader) -> Result<Self, TantivyError> {
         let fields = segment.fast_fields();
+        let (rows, starts) = decode_rows(segment)?;
         Ok(Self {
-            group_high: fields.u64(fast::RESULT_ID_HIGH)?,
-            group_low: fields.u64(fast::RESULT_ID_LOW)?,
+            rows,
+            starts,
             at_high: fields.u64(fast::VENUE_ID_HIGH)?,
             at_low: fields.u64(fast::VENUE_ID_LOW)?,
-            kind: fields.u64(fast::KIND)?,
-            starts: fields.i64(fast::START_TIMES)?,
             late_starts: fields.i64(fast::LATE_STARTS)?,
             late_ends: fields.i64(fast::LATE_ENDS)?,
             lat: fields.i64(fast::LAT)?,
@@ -62,19 +77,30 @@ impl SegmentColumns {
             accessibility: fields.u64(fast::ACCESSIBILITY)?,
             suitability: fields.u64(fast::SUITABILITY)?,
             popularity: fields.u64(fast::POPULARITY)?,
-            rating: fields.u64(fast::RATING)?,
             fingerprint: fields.u64(fast::FINGERPRINT)?,
             genres: fields.str(fast::GENRE_FACET)?,
             cities: fields.str(fast::CITY_FACET)?,
         })
     }
 
+    fn row(&self, doc: DocId) -> &Row {
+        &self.rows[doc as usize]
+    }
+
+    /// Loads the rows and start times of documents into the CPU's cache. The reads of this short loop overlap, whereas
+    /// a search would wait for each in turn.
+    pub(crate) fn prefetch(&self, docs: impl Iterator<Item = DocId>) {
+        for doc in docs {
+            std::hint::black_box(self.start_times(doc).next());
+        }
+    }
+
     pub(crate) fn kind(&self, doc: DocId) -> Kind {
-        self.kind.first(doc).and_then(Kind::from_code).unwrap_or(Kind::Other)
+        self.row(doc).kind
     }
 
     pub(crate) fn result_id(&self, doc: DocId, kind: Kind) -> ResultId {
-        ResultId { id: read_u128(&self.group_high, &self.group_low, doc), class: kind.class() }
+        ResultId { id: self.row(doc).id, class: kind.class() }
     }
 
     pub(crate) fn key(&self, doc: DocId, group: ResultId) -> DocumentKey {
@@ -82,23 +108,25 @@ impl SegmentColumns {
     }
 
     pub(crate) fn has_starts(&self, doc: DocId) -> bool {
-        self.starts.first(doc).is_some()
+        !self.row(doc).starts.is_empty()
     }
 
     /// Returns the earliest start time in `from..to`, in Unix seconds.
     pub(crate) fn next_start(&self, doc: DocId, from: i64, to: i64) -> Option<i64> {
-        self.starts.values_for_doc(doc).filter(|start| (from..to).contains(start)).min()
+        self.start_times(doc).find(|start| *start >= from).filter(|start| *start < to)
     }
 
     /// Returns the past start times that are still on sale at `now`, in Unix seconds.
     pub(crate) fn started_on_sale(&self, doc: DocId, now: i64) -> impl Iterator<Item = i64> + '_ {
-        let periods = self.late_starts.values_for_doc(doc).zip(self.late_ends.values_for_doc(doc));
+        let read = || self.late_starts.values_for_doc(doc).zip(self.late_ends.values_for_doc(doc));
+        let periods = self.row(doc).has_late_sales.then(read).into_iter().flatten();
         periods.filter(move |(start, end)| *start < now && now < *end).map(|(start, _end)| start)
     }
 
-    /// Returns all start times, in Unix seconds.
+    /// Returns all start times in ascending order, in Unix seconds.
     pub(crate) fn start_times(&self, doc: DocId) -> impl Iterator<Item = i64> + '_ {
-        self.starts.values_for_doc(doc)
+        let Range { start, end } = self.row(doc).starts;
+        self.starts[start as usize..end as usize].iter().copied()
     }
 
     pub(crate) fn point(&self, doc: DocId) -> Option<Point> {
@@ -136,14 +164,48 @@ impl SegmentColumns {
         self.popularity.first(doc).unwrap_or_default()
     }
 
+    /// Returns the natural logarithm of the popularity plus one.
+    pub(crate) fn log_popularity(&self, doc: DocId) -> f32 {
+        self.row(doc).log_popularity
+    }
+
     pub(crate) fn fingerprint(&self, doc: DocId) -> u64 {
         self.fingerprint.first(doc).unwrap_or_default()
     }
 
     /// Returns the Bayesian mean rating.
     pub(crate) fn rating(&self, doc: DocId) -> f64 {
-        self.rating.first(doc).unwrap_or_default() as f64 / 1_000.0
+        f64::from(self.row(doc).rating_thousandths) / 1_000.0
     }
+}
+
+/// Returns a row for each document, and the start times that the rows refer to.
+fn decode_rows(segment: &SegmentReader) -> Result<(Vec<Row>, Vec<i64>), TantivyError> {
+    let fields = segment.fast_fields();
+    let id_high = fields.u64(fast::RESULT_ID_HIGH)?;
+    let id_low = fields.u64(fast::RESULT_ID_LOW)?;
+    let kind = fields.u64(fast::KIND)?;
+    let start_times = fields.i64(fast::START_TIMES)?;
+    let late_starts = fields.i64(fast::LATE_STARTS)?;
+    let popularity = fields.u64(fast::POPULARITY)?;
+    let rating = fields.u64(fast::RATING)?;
+    let mut starts = Vec::with_capacity(start_times.values.num_vals() as usize);
+    let decode = |doc| {
+        let first_start = starts.len();
+        starts.extend(start_times.values_for_doc(doc));
+        starts[first_start..].sort_unstable();
+        Row {
+            id: read_u128(&id_high, &id_low, doc),
+            // A column has fewer than 2^32 values, and a rating is at most 5,000.
+            starts: first_start as u32..starts.len() as u32,
+            log_popularity: (1.0 + popularity.first(doc).unwrap_or_default() as f32).ln(),
+            rating_thousandths: rating.first(doc).unwrap_or_default() as u16,
+            kind: kind.first(doc).and_then(Kind::from_code).unwrap_or(Kind::Other),
+            has_late_sales: late_starts.first(doc).is_some(),
+        }
+    };
+    let rows = (0..segment.max_doc()).map(decode).collect();
+    Ok((rows, starts))
 }
 
 /// Reads a 128-bit number that is stored in two columns.

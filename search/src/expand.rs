@@ -147,11 +147,11 @@ fn fuzzy_matches(
     word: &str,
     typos: u8,
 ) -> Result<BTreeMap<String, u64>, TantivyError> {
-    let query = FuzzyTermQuery::new(Term::from_field_text(field, word), typos, true);
+    let automaton = FuzzyTermQuery::new(Term::from_field_text(field, word), typos, true).automaton()?;
     let mut found: BTreeMap<String, u64> = BTreeMap::new();
     for segment in snapshot.searcher.segment_readers() {
         let index = segment.inverted_index(field)?;
-        let mut stream = index.terms().search(query.automaton()?).into_stream()?;
+        let mut stream = index.terms().search(&automaton).into_stream()?;
         while stream.advance() {
             if let Ok(near) = std::str::from_utf8(stream.key()) {
                 *found.entry(near.to_owned()).or_default() += u64::from(stream.value().doc_freq);

@@ -15,7 +15,7 @@ use arc_swap::ArcSwap;
 use data_encoding::HEXLOWER;
 use parking_lot::Mutex;
 use tantivy::index::SegmentId;
-use tantivy::{IndexReader, ReloadPolicy, Searcher, TantivyError};
+use tantivy::{IndexReader, IndexSettings, ReloadPolicy, Searcher, TantivyError};
 
 use crate::analysis::tokenizers;
 use crate::columns::SegmentColumns;
@@ -27,6 +27,9 @@ use crate::writer::{IndexRebuild, Writer};
 
 /// Name of the file that holds the number of the active generation.
 const CURRENT_GENERATION_FILE: &str = "current";
+
+/// Each result decompresses one block of stored texts. With tantivy's default of 16 KiB, that is a tenth of a search.
+const STORED_BLOCK_BYTES: usize = 4 << 10;
 
 /// Resource limits of an index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -278,13 +281,15 @@ impl Generation {
 
     fn create(folder: Option<&Path>, number: u64) -> Result<Self, IndexError> {
         let (schema, _) = build_schema();
+        let settings = IndexSettings { docstore_blocksize: STORED_BLOCK_BYTES, ..IndexSettings::default() };
+        let builder = tantivy::Index::builder().schema(schema).settings(settings);
         let index = match folder {
-            None => tantivy::Index::create_in_ram(schema),
+            None => builder.create_in_ram()?,
             Some(folder) => {
                 let path = generation_folder(folder, number);
                 fs::create_dir_all(&path)
                     .map_err(|source| IndexError::Folder { path: path.clone(), source })?;
-                tantivy::Index::create_in_dir(path, schema)?
+                builder.create_in_dir(path)?
             }
         };
         Ok(Self::new(index, number)?)

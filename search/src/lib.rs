@@ -39,6 +39,7 @@ pub mod questions;
 
 mod age_rating;
 mod analysis;
+mod any_of;
 mod audience;
 mod general_words;
 mod synonyms;

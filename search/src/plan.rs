@@ -6,13 +6,14 @@
 use std::collections::BTreeMap;
 
 use tantivy::query::{
-    AllQuery, BooleanQuery, BoostQuery, ConstScoreQuery, DisjunctionMaxQuery, EmptyQuery, Occur, PhraseQuery,
+    AllQuery, BooleanQuery, BoostQuery, ConstScoreQuery, EmptyQuery, Occur, PhraseQuery,
     Query as TantivyQuery, TermQuery,
 };
 use tantivy::schema::{Field, IndexRecordOption};
 use tantivy::{TantivyError, Term};
 
 use crate::analysis::{is_stop_word, stem};
+use crate::any_of::AnyOf;
 use crate::document::{EntityClass, Kind};
 use crate::expand::{Expansion, compound_terms, distant_terms, document_frequency, expand_word};
 use crate::general_words::is_function_word;
@@ -165,7 +166,7 @@ impl<'a> Planner<'a> {
         if required == 0 {
             clauses.push((Occur::Must, self.general_query()));
         }
-        clauses.extend(self.should_clauses());
+        clauses.push((Occur::Should, Box::new(AnyOf { queries: self.bonus_queries(), tie_breaker: 1.0 })));
         Ok(Some(Plan { query: Box::new(BooleanQuery::new(clauses)), wanted }))
     }
 
@@ -345,14 +346,12 @@ impl<'a> Planner<'a> {
         queries
     }
 
-    /// Returns the optional clauses, which only raise the score.
-    fn should_clauses(&self) -> Vec<Clause> {
-        let mut clauses: Vec<Clause> = Vec::new();
+    /// Returns the queries that only raise the score.
+    fn bonus_queries(&self) -> Vec<Box<dyn TantivyQuery>> {
         let name = self.words.all.join(" ");
-        clauses.push((Occur::Should, self.term_query(self.fields.name, &name, NAME_WEIGHT)));
+        let mut bonuses = vec![self.term_query(self.fields.name, &name, NAME_WEIGHT)];
         if self.words.all.len() > 1 {
-            clauses
-                .push((Occur::Should, disjunction_max(self.phrase_queries(&self.words.all, PHRASE_WEIGHT))));
+            bonuses.push(disjunction_max(self.phrase_queries(&self.words.all, PHRASE_WEIGHT)));
         }
         // Without search words, "things" or "to" in a description says nothing about an event.
         for word in self.words.optional.iter().filter(|_| self.words.has_search_words()) {
@@ -360,19 +359,14 @@ impl<'a> Planner<'a> {
             queries.extend(
                 self.synonym_queries(word).into_iter().map(|query| with_boost(query, OPTIONAL_WEIGHT)),
             );
-            clauses.push((Occur::Should, disjunction_max(queries)));
+            bonuses.push(disjunction_max(queries));
         }
         // The genre "classical" is a better match than a title with the same stem, such as "Summit Classic".
         let genres = self.words.all.iter().filter(|word| synonyms::kind_matched_by(word).is_none());
         let genres = genres.flat_map(|word| synonyms::lookup(word).map(tag::genre).chain([tag::genre(word)]));
-        clauses.push((
-            Occur::Should,
-            Box::new(ConstScoreQuery::new(any_tag_query(&self.fields, genres), GENRE_SCORE)),
-        ));
-        for kind in &self.words.kinds {
-            clauses.push((Occur::Should, self.kind_query(*kind)));
-        }
-        clauses
+        bonuses.push(Box::new(ConstScoreQuery::new(any_tag_query(&self.fields, genres), GENRE_SCORE)));
+        bonuses.extend(self.words.kinds.iter().map(|kind| self.kind_query(*kind)));
+        bonuses
     }
 
     /// Builds the query for general words alone, such as "things to do". It matches all events, and whatever else
@@ -479,7 +473,7 @@ fn disjunction_max(mut queries: Vec<Box<dyn TantivyQuery>>) -> Box<dyn TantivyQu
     match queries.len() {
         0 => Box::new(EmptyQuery),
         1 => queries.swap_remove(0),
-        _ => Box::new(DisjunctionMaxQuery::with_tie_breaker(queries, TIE_BREAKER)),
+        _ => Box::new(AnyOf { queries, tie_breaker: TIE_BREAKER }),
     }
 }
 

@@ -36,6 +36,9 @@ pub use us::{
 /// Mean radius of the Earth, in kilometers (IUGG).
 const EARTH_RADIUS_KM: f64 = 6_371.008_8;
 
+/// Lower bound for the length of one degree of latitude, in kilometers.
+const KM_PER_DEG_MIN: f64 = 110.5;
+
 /// The [size](Locality::size) assumed for a town whose population is unknown: 2,000 inhabitants.
 const DEFAULT_TOWN_SIZE: u8 = 33;
 /// The [size](Locality::size) from which a city counts as internationally known: 50,000 inhabitants.
@@ -83,6 +86,16 @@ impl Point {
         let h = half_lat.sin().powi(2) + lat_a.cos() * lat_b.cos() * half_lon.sin().powi(2);
         // For antipodal points, rounding can push `h` just above 1, outside the domain of the arcsine.
         2.0 * EARTH_RADIUS_KM * h.min(1.0).sqrt().asin()
+    }
+
+    /// Returns the [distance](Self::distance_km) to `other` if it is at most `radius_km`. This is much faster for
+    /// points at distant latitudes.
+    #[must_use]
+    pub fn distance_within_km(self, other: Self, radius_km: f64) -> Option<f64> {
+        if (self.lat_deg - other.lat_deg).abs() * KM_PER_DEG_MIN > radius_km {
+            return None;
+        }
+        Some(self.distance_km(other)).filter(|km| *km <= radius_km)
     }
 }
 
@@ -175,6 +188,11 @@ mod tests {
         assert!((point(0.0, 179.5).distance_km(point(0.0, -179.5)) - 111.19).abs() < 0.1);
         assert!((point(90.0, 0.0).distance_km(point(-90.0, 0.0)) - 20_015.1).abs() < 0.1);
         assert_eq!(new_york.distance_km(new_york), 0.0);
+        for other in [los_angeles, point(-33.0, new_york.lon_deg())] {
+            let km = new_york.distance_km(other);
+            assert_eq!(new_york.distance_within_km(other, km), Some(km));
+            assert_eq!(new_york.distance_within_km(other, km - 1.0), None);
+        }
         assert_eq!(Point::new(90.1, 0.0), None);
         assert_eq!(Point::new(0.0, f64::NAN), None);
     }
