@@ -33,6 +33,7 @@ pub mod nearby;
 pub mod recommendations;
 pub mod themed_lists;
 pub mod use_cases;
+mod venue_places;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -46,7 +47,6 @@ use marquee_search::TantivyError;
 use marquee_search::feed::{Candidate, Interests};
 use marquee_search::index::{Index, IndexError, Options};
 use marquee_search::places::Point;
-use marquee_search::query::VenueZones;
 use marquee_state::catalog::CatalogCache;
 use marquee_state::catalog::entity::Performance;
 use moka::sync::Cache;
@@ -57,6 +57,7 @@ use self::account_cache::AccountCache;
 use self::feed::PicksCache;
 use self::nearby::{GridCell, NearbyCache, Preferences};
 use self::themed_lists::ThemedLists;
+use self::venue_places::VenuePlaces;
 
 /// The memory that the index writer fills before flushing.
 const WRITER_HEAP_BYTES: usize = 24 << 20;
@@ -83,8 +84,8 @@ pub struct SearchService {
     searches: Semaphore,
     /// Time zones, cached per half degree of latitude and longitude.
     zones: Cache<(i32, i32), TimeZone>,
-    /// The time zones of all venues, and the catalog generation at which they were read.
-    venue_zones: Mutex<Option<(u64, Arc<VenueZones>)>>,
+    /// Where the venues are, and the catalog generation at which that was read.
+    venue_places: Mutex<Option<(u64, Arc<VenuePlaces>)>>,
     nearby: NearbyCache,
     accounts: AccountCache,
     picks: PicksCache,
@@ -153,7 +154,7 @@ impl SearchService {
             rebuild: Notify::new(),
             searches: Semaphore::new(searches),
             zones: Cache::builder().max_capacity(10_000).time_to_live(TIME_ZONE_CACHE_TTL).build(),
-            venue_zones: Mutex::default(),
+            venue_places: Mutex::default(),
             nearby: NearbyCache::default(),
             accounts: AccountCache::new(),
             picks: PicksCache::new(),
@@ -231,12 +232,13 @@ impl SearchService {
         }
     }
 
-    fn venue_zones(&self) -> Arc<VenueZones> {
+    fn venue_places(&self) -> Arc<VenuePlaces> {
         let catalog = self.copy.read();
-        let mut cached = self.venue_zones.lock();
-        cached.take_if(|(generation, _zones)| *generation != catalog.generation());
-        let read = || catalog.venues_all().map(|venue| (venue.id.0, catalog.time_zone(venue.id))).collect();
-        Arc::clone(&cached.get_or_insert_with(|| (catalog.generation(), Arc::new(read()))).1)
+        let mut cached = self.venue_places.lock();
+        cached.take_if(|(generation, _places)| *generation != catalog.generation());
+        Arc::clone(
+            &cached.get_or_insert_with(|| (catalog.generation(), Arc::new(VenuePlaces::read(&catalog)))).1,
+        )
     }
 
     /// Returns the time zone of the venue nearest to `point`, or of the first venue if there is no point. Without
@@ -249,12 +251,8 @@ impl SearchService {
         };
         let cell = ((point.lat_deg() * 2.0) as i32, (point.lon_deg() * 2.0) as i32);
         let nearest = || {
-            let catalog = self.copy.read();
-            let placed =
-                catalog.venues_all().filter_map(|venue| Some((venue.id, catalog.venue_point(venue.id)?)));
-            let nearest =
-                placed.min_by(|(_, a), (_, b)| point.distance_km(*a).total_cmp(&point.distance_km(*b)));
-            nearest.map_or(TimeZone::UTC, |(venue, _at)| catalog.time_zone(venue))
+            let nearest = self.venue_places().nearest(point);
+            nearest.map_or(TimeZone::UTC, |venue| self.copy.read().time_zone(venue))
         };
         self.zones.get_with(cell, nearest)
     }

@@ -1,5 +1,6 @@
 //! Searches and suggestions. They return only public data, so they need no permission.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -157,7 +158,7 @@ pub async fn search_with_filter(
 ) -> Result<(SearchOutcome, PerformanceFilter), Problem> {
     let mut scope = Scope::default();
     scope.events = request.seller.map(|seller| current_event_ids(node, seller));
-    scope.zones = node.finder().venue_zones();
+    scope.zones = Arc::clone(&node.finder().venue_places().zones);
     scope.first_day = request.first_day;
     scope.last_day = request.last_day;
     scope.audience = request.audience;
