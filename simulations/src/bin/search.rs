@@ -2,8 +2,11 @@
 
 use std::io::Write as _;
 use std::process::ExitCode;
+use std::time::Duration;
 
+use anyhow::Context as _;
 use clap::Parser;
+use marquee_simulations::cpu;
 use marquee_simulations::search::catalog::{Catalog, CatalogSize};
 use marquee_simulations::search::measure::{QueryKind, build_index, time_queries};
 use marquee_simulations::search::over_http::{RequestKind, RequestStats, SearchNode};
@@ -94,18 +97,39 @@ async fn run_over_http(options: &Options, catalog: &Catalog, rate: u32) -> anyho
     let questions = generate_queries(catalog, options.events, options.seed, options.questions as usize);
     let mut out = std::io::stdout();
     writeln!(out, "the node indexed the catalog in {:.1} s", stage.filled_in.as_secs_f64())?;
-    writeln!(out, "\n| {rate} requests per second | p50 | p99 | max | errors |\n|---|---|---|---|---|")?;
+    wait_until_idle().await?;
+    writeln!(out, "\n| {rate} requests per second | p50 | p99 | max | errors | CPU, with the client |")?;
+    writeln!(out, "|---|---|---|---|---|---|")?;
     let mut failed = 0;
     for way in RequestKind::ALL {
         let count = rate as usize * options.seconds;
+        let cpu_before = own_cpu_time()?;
         let RequestStats { took_us, wrong } = stage.send_requests(way, &questions, rate, count).await?;
+        let cpu_ms = (own_cpu_time()? - cpu_before).as_secs_f64() * 1_000.0 / count as f64;
         failed += wrong;
         let ms = |microseconds: u64| microseconds as f64 / 1_000.0;
         let (p50, p99) = (ms(took_us.value_at_quantile(0.5)), ms(took_us.value_at_quantile(0.99)));
         let name = way.name();
-        writeln!(out, "| {name} | {p50:.2} ms | {p99:.2} ms | {:.2} ms | {wrong} |", ms(took_us.max()))?;
+        let max = ms(took_us.max());
+        writeln!(out, "| {name} | {p50:.2} ms | {p99:.2} ms | {max:.2} ms | {wrong} | {cpu_ms:.3} ms |")?;
     }
     stage.close().await?;
     anyhow::ensure!(failed == 0, "{failed} requests failed");
     Ok(())
+}
+
+/// Waits until the index has merged its new segments, so that this work does not count as the requests' CPU time.
+async fn wait_until_idle() -> anyhow::Result<()> {
+    const PERIOD: Duration = Duration::from_millis(250);
+    loop {
+        let before = own_cpu_time()?;
+        tokio::time::sleep(PERIOD).await;
+        if own_cpu_time()? - before < PERIOD / 10 {
+            return Ok(());
+        }
+    }
+}
+
+fn own_cpu_time() -> anyhow::Result<Duration> {
+    cpu::time_used(std::process::id()).context("cannot read the CPU time of this process")
 }

@@ -43,6 +43,8 @@ const REMOTE_GROUP: GroupId = GroupId(1_000);
 const CONNECTIONS: usize = 64;
 /// Number of changes injected per batch.
 const CHANGES_PER_BATCH: usize = 4_096;
+/// How often to check whether the catalog is indexed.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A kind of request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -128,11 +130,10 @@ impl SearchNode {
             tokio::spawn(async move { _ = node.serve(listener).await })
         };
         let begun = Instant::now();
-        let mut commits = node.app().finder.watch_commits();
         inject_catalog(&node, catalog)?;
-        let wanted = catalog.events().count() as u64;
-        while node.app().finder.status().documents < wanted {
-            commits.changed().await.context("the index stopped")?;
+        let changes = *node.app().replica.context().spread.changes().borrow();
+        while !node.app().finder.has_indexed(changes) {
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(Self { node, address, serving, filled_in: begun.elapsed() })
     }
