@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use http_body_util::Full;
 use marquee_ledger::audit::audit;
 use marquee_ledger::commerce::PurchaseState;
 use marquee_ledger::debts::{DebtAction, DebtSettlement};
@@ -17,9 +16,8 @@ use marquee_node::directory::DIRECTORY_GROUP;
 use redb::{ReadTransaction, ReadableDatabase};
 use serde_json::Value;
 
-use super::{Recording, RecoveredNode, assert_json_contains, replay_log, sign_in};
+use super::{Recording, RecoveredNode, assert_json_contains, get, replay_log, sign_in};
 use crate::fixtures::test_cluster::with_timeout;
-use crate::fixtures::test_node::{TestResponse, build_request, send};
 use crate::web::pages::body_text;
 
 /// Returns all purchases, oldest first.
@@ -103,17 +101,6 @@ fn assert_converted(before: &PurchaseState, after: &PurchaseState, received: i64
             assert_eq!(&new.tickets[index], ticket, "{id}");
         }
     }
-}
-
-/// Requests an API path with a bearer token, or a page with a cookie.
-async fn get(address: SocketAddr, token: &str, path: &str) -> TestResponse {
-    let request = match path.starts_with("/v1/") {
-        true => build_request("GET", path).header("authorization", format!("Bearer {token}")),
-        false => build_request("GET", path).header("cookie", format!("marquee_access={token}")),
-    };
-    let response = with_timeout(path, send(address, request.body(Full::default()).unwrap())).await;
-    assert_eq!(response.status, 200, "{response:?}");
-    response
 }
 
 /// Compares the tickets with their codes, the documents and the closed period with the release's responses.

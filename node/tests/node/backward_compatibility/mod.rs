@@ -11,6 +11,7 @@ mod conversion;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Read};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -22,9 +23,11 @@ use marquee_ledger::audit::audit;
 use marquee_ledger::journal::{ChainLink, link_at};
 use marquee_ledger::read::Reader;
 use marquee_node::cluster::identity::ClusterMembership;
+use marquee_node::directory::DIRECTORY_GROUP;
 use marquee_node::http::App;
 use marquee_node::machine::{ChangePublisher, GroupStateMachine, PublicChange, PublicSnapshot, Subscribers};
 use marquee_node::node::{Node, confirm_clock};
+use marquee_node::replica::{Replica, Snapshot};
 use marquee_replication::trust::Validity;
 use marquee_replication::{
     GroupId, LogContents, Machine as _, StateInspection, StoreOptions, applied_index, inspect_log,
@@ -39,7 +42,7 @@ use tokio::net::TcpListener;
 
 use crate::cluster::administration::CERTIFICATE_LIFETIME;
 use crate::fixtures::test_cluster::{wait_for_port, with_timeout};
-use crate::fixtures::test_node::{build_request, send, with_json_body as with_json};
+use crate::fixtures::test_node::{TestResponse, build_request, send, with_json_body as with_json};
 
 /// Password of the accounts in the recordings.
 const PASSWORD: &str = "correct horse battery";
@@ -48,7 +51,7 @@ const PASSWORD: &str = "correct horse battery";
 struct Recording {
     name: String,
     folder: TempDir,
-    /// Orders and ledger heads as reported by the release that made the recording.
+    /// Orders, other responses and ledger heads as reported by the release that made the recording.
     told: Value,
 }
 
@@ -247,7 +250,7 @@ fn recorded_logs_replay_to_the_same_hashes() {
 struct RecoveredNode {
     name: String,
     node: Arc<Node>,
-    address: std::net::SocketAddr,
+    address: SocketAddr,
     serving: tokio::task::JoinHandle<()>,
 }
 
@@ -280,9 +283,8 @@ impl RecoveredNode {
         self.node.app()
     }
 
-    /// Waits until the node's replica of `group` has applied entry `index`, and returns its state.
-    async fn state_at(&self, group: GroupId, index: u64) -> marquee_node::replica::Snapshot {
-        let what = format!("entry {index} of {group} on {}", self.name);
+    /// Waits until the node has opened its replica of `group`.
+    async fn replica(&self, group: GroupId) -> Replica {
         let replica = async {
             loop {
                 if let Some(replica) = self.app().replica.context().replica(group) {
@@ -291,7 +293,13 @@ impl RecoveredNode {
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
-        let replica = with_timeout(&what, replica).await;
+        with_timeout(&format!("the replica of {group} on {}", self.name), replica).await
+    }
+
+    /// Waits until the node's replica of `group` has applied entry `index`, and returns its state.
+    async fn state_at(&self, group: GroupId, index: u64) -> Snapshot {
+        let what = format!("entry {index} of {group} on {}", self.name);
+        let replica = self.replica(group).await;
         let mut applied = replica.group().watch_applied_index();
         with_timeout(&what, applied.wait_for(|applied| *applied >= index)).await.unwrap();
         replica.snapshot().unwrap()
@@ -356,33 +364,56 @@ async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u6
         }
     }
 
-    // The stored entries can be applied before any leader is elected.
     for group in committed.keys() {
-        let elections = survivors.iter().map(|survivor| {
-            let replica = survivor.app().replica.context().replica(*group).unwrap();
-            let mut leader = replica.group().watch_leader();
-            Box::pin(async move { leader.wait_for(|view| view.is_home).await.is_ok() })
-        });
-        let (is_elected, ..) = with_timeout(&format!("a leader of {group}"), select_all(elections)).await;
-        assert!(is_elected, "{group} has stopped");
+        wait_for_leader(&survivors, *group).await;
     }
     let address = survivors[0].address;
-    let token = format!("Bearer {}", sign_in(address).await);
+    let token = sign_in(address).await;
     for told in recording.told["orders"].as_array().unwrap() {
         let path = format!("/v1/bookings/{}", told["id"].as_str().unwrap());
-        let request =
-            build_request("GET", &path).header("authorization", &token).body(Full::default()).unwrap();
-        let read = with_timeout("an order", send(address, request)).await;
-        let read = read.json();
+        let read = get(address, &token, &path).await.json();
         assert_json_contains(&format!("{}, {path}", recording.name), &correct_refund(told, &read), &read);
     }
+    assert_same_responses(recording, address, &token).await;
     for survivor in survivors {
         survivor.close().await;
     }
 }
 
+/// Waits until one of the nodes leads `group`. They can apply their stored entries before that.
+async fn wait_for_leader(nodes: &[RecoveredNode], group: GroupId) {
+    let elections = nodes.iter().map(|node| {
+        Box::pin(async move {
+            let mut leader = node.replica(group).await.group().watch_leader();
+            leader.wait_for(|view| view.is_home).await.is_ok()
+        })
+    });
+    let (is_elected, ..) = with_timeout(&format!("a leader of {group}"), select_all(elections)).await;
+    assert!(is_elected, "{group} has stopped");
+}
+
+/// Repeats the requests for records other than orders. Only stories from feature level 22 on have them.
+async fn assert_same_responses(recording: &Recording, address: SocketAddr, token: &str) {
+    let Some(responses) = recording.told["responses"].as_object() else { return };
+    for (path, recorded) in responses {
+        let current = get(address, token, path).await.json();
+        assert_json_contains(&format!("{}, {path}", recording.name), recorded, &current);
+    }
+}
+
+/// Requests an API path with a bearer token, or a page with a cookie.
+async fn get(address: SocketAddr, token: &str, path: &str) -> TestResponse {
+    let request = match path.starts_with("/v1/") {
+        true => build_request("GET", path).header("authorization", format!("Bearer {token}")),
+        false => build_request("GET", path).header("cookie", format!("marquee_access={token}")),
+    };
+    let response = with_timeout(path, send(address, request.body(Full::default()).unwrap())).await;
+    assert_eq!(response.status, 200, "{response:?}");
+    response
+}
+
 /// Returns an access token of the organizer.
-async fn sign_in(address: std::net::SocketAddr) -> String {
+async fn sign_in(address: SocketAddr) -> String {
     let body = json!({"email": "organizer@example.com", "password": PASSWORD});
     let session = send(address, with_json(build_request("POST", "/v1/sessions"), &body.to_string())).await;
     assert_eq!(session.status, 201, "{session:?}");
@@ -433,20 +464,38 @@ fn assert_json_contains(at: &str, was: &Value, is: &Value) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn standalone_node_recovers_data_of_earlier_releases() {
-    let unpack = || Recording::unpack_all(|story| matches!(story, "lone" | "prices" | "season" | "cards"));
+    const STORIES: [&str; 7] = ["lone", "prices", "season", "cards", "admission", "customers", "donations"];
+    let unpack = || Recording::unpack_all(|story| STORIES.contains(&story));
     for (looked_at, recording) in unpack().zip(unpack()) {
         assert_recovers(&recording, &committed_indexes(&looked_at)).await;
     }
 }
 
+/// The nodes of a recorded cluster use fixed ports, so a file lock prevents concurrent runs of its story.
+async fn lock_ports(story: &str) -> File {
+    let file = File::create(std::env::temp_dir().join(format!("marquee-recorded-{story}.lock"))).unwrap();
+    tokio::task::spawn_blocking(move || file.lock().map(|()| file)).await.unwrap().unwrap()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn cluster_recovers_data_of_earlier_releases() {
-    // The recorded nodes use fixed ports, so a file lock prevents concurrent runs.
-    let turn = File::create(std::env::temp_dir().join("marquee-recorded-cluster.lock")).unwrap();
-    let turn = tokio::task::spawn_blocking(move || turn.lock().map(|()| turn)).await.unwrap().unwrap();
+    let turn = lock_ports("cluster").await;
     let unpack = || Recording::unpack_all(|story| story == "cluster");
     for (looked_at, recording) in unpack().zip(unpack()) {
         assert_recovers(&recording, &committed_indexes(&looked_at)).await;
+    }
+    drop(turn);
+}
+
+/// The box office stays off, because it cannot renew its own certificate once that has expired.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn full_node_recovers_box_office_assignments_of_earlier_releases() {
+    let turn = lock_ports("offices").await;
+    for recording in Recording::unpack_all(|story| story == "offices") {
+        let node = RecoveredNode::open(&recording, "n1").await;
+        wait_for_leader(std::slice::from_ref(&node), DIRECTORY_GROUP).await;
+        assert_same_responses(&recording, node.address, &sign_in(node.address).await).await;
+        node.close().await;
     }
     drop(turn);
 }
