@@ -464,7 +464,8 @@ fn assert_json_contains(at: &str, was: &Value, is: &Value) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn standalone_node_recovers_data_of_earlier_releases() {
-    const STORIES: [&str; 7] = ["lone", "prices", "season", "cards", "admission", "customers", "donations"];
+    const STORIES: [&str; 8] =
+        ["lone", "prices", "season", "cards", "purchases", "admission", "customers", "donations"];
     let unpack = || Recording::unpack_all(|story| STORIES.contains(&story));
     for (looked_at, recording) in unpack().zip(unpack()) {
         assert_recovers(&recording, &committed_indexes(&looked_at)).await;
