@@ -24,6 +24,8 @@ x-node: &node
 x-environment: &environment
   # List every node. The first creates a cluster only if all others confirm that they have no data.
   MARQUEE_MEMBERS: node-1 node-2 node-3
+  # Taken from the shell, so that one node can get a token while the others keep running.
+  MARQUEE_JOIN_TOKEN:
 
 services:
   node-1:
