@@ -3,7 +3,7 @@
 #
 # `tests/run status` calls the same functions to list the checks, so a part has no effect outside `needs` and `check`.
 
-slow_parts=(slow-rust simulate old-release upgrade drills pages lighthouse integrations benchmarks rustdoc book fuzz package systemd)
+slow_parts=(slow-rust simulate old-release upgrade drills pages lighthouse integrations benchmarks rustdoc book fuzz package container systemd)
 
 part_all() {
   # Chromium starts after the waiting tests, because beside it their nodes miss timeouts.
@@ -124,6 +124,11 @@ part_package() {
   needs package package_linters book || return
   check "cargo install, package installation and container start" packages
   check "package, container and workflow linters" tests/lint-package
+}
+
+part_container() {
+  needs container build || return
+  check "Compose guide in the container image" container_guide
 }
 
 part_systemd() {
@@ -260,5 +265,15 @@ packages() {
   else
     skip "only builds the packages, because installing them needs root and namespaces"
     build && config/package/build --quick --binary "$bin/marquee" --output tests/output/package
+  fi
+}
+
+container_guide() {
+  if ((EUID != 0)) || ! unshare --mount --net --pid --fork --mount-proc ip link add probe type bridge 2>/dev/null; then
+    skip "needs root and namespaces"
+  elif [[ ! -e "$tools/debian-base.tar" ]]; then
+    skip "needs Debian's package sources"
+  else
+    if_installed "$tools/compose/bin/docker-compose" tests/container/run "$bin/marquee"
   fi
 }
