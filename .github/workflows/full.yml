@@ -57,4 +57,5 @@ jobs:
           path: |
             tests/output/*.log
             tests/output/audits
+            tests/output/container/*.log
           if-no-files-found: ignore
