@@ -74,14 +74,16 @@ impl AlertQueue {
         self.pending.is_empty()
     }
 
-    /// Queues an announcement. An operator who was not sent a problem before its end is sent neither.
+    /// Queues an announcement. A problem's start and end cancel out for an operator who was not yet sent the earlier one.
     pub(super) fn push(&mut self, announcement: Announcement, operators: &BTreeSet<String>) {
         let mut recipients = operators.clone();
-        if let Announcement::Ended { problem, words, .. } = &announcement
-            && let Some(index) = self.pending.iter().position(|pending| pending.begins(problem))
-        {
+        let is_earlier =
+            |pending: &PendingAnnouncement| pending.announcement.problem() == announcement.problem();
+        if let Some(index) = self.pending.iter().position(is_earlier) {
             recipients = &recipients - &self.pending.remove(index).recipients;
-            tracing::warn!(problem = words, "dropped an unsent alert, because its problem has ended");
+            if let Announcement::Ended { words, .. } = &announcement {
+                tracing::warn!(problem = words, "dropped an unsent alert, because its problem has ended");
+            }
         }
         self.pending.push(PendingAnnouncement { announcement, recipients });
         self.retry_at_ms = 0;
@@ -108,7 +110,7 @@ impl AlertQueue {
             if attempt.send(operator, &mut self.pending, Layout::Combined).await {
                 continue;
             }
-            if self.pending.len() == 1 {
+            if self.pending.len() == 1 || mailer.is_down() {
                 has_failed = true;
                 continue;
             }
@@ -152,12 +154,6 @@ impl Attempt<'_> {
             recipients.remove(operator);
         }
         true
-    }
-}
-
-impl PendingAnnouncement {
-    fn begins(&self, key: &ProblemKey) -> bool {
-        matches!(&self.announcement, Announcement::Begun { problem, .. } if problem == key)
     }
 }
 
@@ -350,6 +346,16 @@ mod tests {
         let end = Announcement::Ended { problem: node_down(), words: "Down.".to_owned(), ended_ms: 1 };
         fixture.queue.push(end, &fixture.operators);
         assert_eq!(fixture.send(&[], 2).await, ["ann Resolved"]);
+        assert!(fixture.queue.is_empty());
+    }
+
+    #[tokio::test]
+    async fn an_unsent_end_is_dropped_when_its_problem_returns() {
+        let mut fixture = Fixture::after_first_attempt().await;
+        let end = Announcement::Ended { problem: node_down(), words: "Down.".to_owned(), ended_ms: 1 };
+        fixture.queue.push(end, &fixture.operators);
+        fixture.queue.push(Announcement::Begun { problem: node_down(), since_ms: 2 }, &fixture.operators);
+        assert_eq!(fixture.send(&["n3"], 3).await, ["bob Problem"]);
         assert!(fixture.queue.is_empty());
     }
 }

@@ -42,6 +42,13 @@ pub(super) enum Announcement {
     },
 }
 
+impl Announcement {
+    pub(super) const fn problem(&self) -> &ProblemKey {
+        let (Self::Begun { problem, .. } | Self::Ended { problem, .. }) = self;
+        problem
+    }
+}
+
 /// Identifies a problem, regardless of the details that change while it lasts.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct ProblemKey {
