@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares a cinema chain after years of sales with a tenth of its history. Linux only; see docs/measurements.md.
+"""Compares a cinema chain after years of sales with a tenth of its history. Linux only; see simulations/README.md.
 
 The exit status is 1 if a measurement fails, a result is wrong, or, at full scale, a target is missed.
 """

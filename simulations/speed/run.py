@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures what a busy on-sale costs a node, and prints a Markdown table. Linux only; see docs/measurements.md.
+"""Measures what a busy on-sale costs a node, and prints a Markdown table. Linux only; see simulations/README.md.
 
 The exit status is 1 if a measurement fails or finds a wrong result. A missed target is printed in bold, but does not
 change the status.
