@@ -123,10 +123,11 @@ impl ExactFilters {
             return (!self.needs_start && is_available.is_none()).then_some(None);
         }
         let StartWindow { from, to, is_from_now } = self.starts.window_at(|| columns.key(doc, group).at);
-        let started = columns.started_on_sale(doc, from).filter(|_start| is_from_now);
-        if is_available.is_none() && self.clock.is_none() {
-            return started.min().or_else(|| columns.next_start(doc, from, to)).map(Some);
+        let has_late_sales = is_from_now && columns.has_late_sales(doc);
+        if is_available.is_none() && self.clock.is_none() && !has_late_sales {
+            return columns.next_start(doc, from, to).map(Some);
         }
+        let started = columns.started_on_sale(doc, from).filter(|_start| has_late_sales);
         let key = columns.key(doc, group);
         let mut starts: Vec<i64> =
             columns.start_times(doc).filter(|start| (from..to).contains(start)).chain(started).collect();
@@ -171,6 +172,8 @@ pub(crate) type GroupedResults = HashMap<ResultId, RankedDocument, BuildHasherDe
 #[derive(Debug, Default)]
 pub(crate) struct ResultCollector {
     groups: GroupedResults,
+    /// The result of the latest documents, not yet in `groups`. An event's documents are usually adjacent.
+    latest: Option<(ResultId, RankedDocument)>,
     /// Number of top results needed, or `None` for all.
     wanted: Option<usize>,
     /// Results that rank below this cannot be among the top results.
@@ -191,11 +194,27 @@ impl ResultCollector {
         Self { wanted: Some(wanted.max(1)), ..Self::default() }
     }
 
-    pub(crate) fn into_groups(self) -> GroupedResults {
+    pub(crate) fn into_groups(mut self) -> GroupedResults {
+        self.store_latest();
         self.groups
     }
 
-    fn insert_if_better(&mut self, group: ResultId, best: RankedDocument) {
+    fn insert_if_better(&mut self, group: ResultId, document: RankedDocument) {
+        match &mut self.latest {
+            Some((latest, best)) if *latest == group => {
+                if document.rank > best.rank {
+                    *best = document;
+                }
+            }
+            Some(_) | None => {
+                self.store_latest();
+                self.latest = Some((group, document));
+            }
+        }
+    }
+
+    fn store_latest(&mut self) {
+        let Some((group, best)) = self.latest.take() else { return };
         if self.least.is_some_and(|least| best.rank < least) {
             return;
         }

@@ -1,9 +1,7 @@
 //! Fast-field columns of a segment, opened once and shared by all searches.
 //!
 //! The columns are compressed, and reading one costs about as much as scoring a match. The values that every match needs
-//! are therefore decoded into memory: 32 bytes per document, and 8 per start time.
-
-use std::ops::Range;
+//! are therefore decoded into memory: 36 bytes per document, and 8 per start time.
 
 use tantivy::columnar::{Column, StrColumn};
 use tantivy::{DocId, SegmentReader, TantivyError};
@@ -20,24 +18,52 @@ pub(crate) struct ResultId {
     pub(crate) class: EntityClass,
 }
 
+const NO_START: i64 = i64::MAX;
+
 /// The decoded values of one document. The alignment keeps them in one cache line.
 #[repr(align(32))]
 struct Row {
     id: u128,
-    /// Positions in [`SegmentColumns::starts`].
-    starts: Range<u32>,
+    /// Usually the next start, because past ones are removed. [`NO_START`] if there is none.
+    first_start: i64,
     log_popularity: f32,
     rating_thousandths: u16,
     kind: Kind,
     has_late_sales: bool,
 }
 
+/// The start times of all documents of a segment. Those of one document are sorted.
+struct StartTimes {
+    times: Vec<i64>,
+    /// The position in `times` at which each document begins, followed by the length of `times`.
+    offsets: Vec<u32>,
+}
+
+impl StartTimes {
+    fn decode(segment: &SegmentReader) -> Result<Self, TantivyError> {
+        let column = segment.fast_fields().i64(fast::START_TIMES)?;
+        let mut times = Vec::with_capacity(column.values.num_vals() as usize);
+        let mut offsets = vec![0];
+        for doc in 0..segment.max_doc() {
+            let first = times.len();
+            times.extend(column.values_for_doc(doc));
+            times[first..].sort_unstable();
+            // A column has fewer than 2^32 values.
+            offsets.push(times.len() as u32);
+        }
+        Ok(Self { times, offsets })
+    }
+
+    fn of(&self, doc: DocId) -> &[i64] {
+        &self.times[self.offsets[doc as usize] as usize..self.offsets[doc as usize + 1] as usize]
+    }
+}
+
 /// One segment's columns.
 pub(crate) struct SegmentColumns {
     /// By document id.
     rows: Vec<Row>,
-    /// The start times of all documents. Those of one document are sorted.
-    starts: Vec<i64>,
+    starts: StartTimes,
     at_high: Column<u64>,
     at_low: Column<u64>,
     late_starts: Column<i64>,
@@ -60,9 +86,9 @@ pub(crate) struct SegmentColumns {
 impl SegmentColumns {
     pub(crate) fn open(segment: &SegmentReader) -> Result<Self, TantivyError> {
         let fields = segment.fast_fields();
-        let (rows, starts) = decode_rows(segment)?;
+        let starts = StartTimes::decode(segment)?;
         Ok(Self {
-            rows,
+            rows: decode_rows(segment, &starts)?,
             starts,
             at_high: fields.u64(fast::VENUE_ID_HIGH)?,
             at_low: fields.u64(fast::VENUE_ID_LOW)?,
@@ -87,11 +113,11 @@ impl SegmentColumns {
         &self.rows[doc as usize]
     }
 
-    /// Loads the rows and start times of documents into the CPU's cache. The reads of this short loop overlap, whereas
+    /// Loads the rows of documents into the CPU's cache. The reads of this short loop overlap, whereas
     /// a search would wait for each in turn.
     pub(crate) fn prefetch(&self, docs: impl Iterator<Item = DocId>) {
         for doc in docs {
-            std::hint::black_box(self.start_times(doc).next());
+            std::hint::black_box(self.row(doc).first_start);
         }
     }
 
@@ -108,25 +134,29 @@ impl SegmentColumns {
     }
 
     pub(crate) fn has_starts(&self, doc: DocId) -> bool {
-        !self.row(doc).starts.is_empty()
+        self.row(doc).first_start != NO_START
     }
 
     /// Returns the earliest start time in `from..to`, in Unix seconds.
     pub(crate) fn next_start(&self, doc: DocId, from: i64, to: i64) -> Option<i64> {
-        self.start_times(doc).find(|start| *start >= from).filter(|start| *start < to)
+        let first = self.row(doc).first_start;
+        let next = if first >= from { first } else { self.start_times(doc).find(|start| *start >= from)? };
+        (next < to).then_some(next)
+    }
+
+    pub(crate) fn has_late_sales(&self, doc: DocId) -> bool {
+        self.row(doc).has_late_sales
     }
 
     /// Returns the past start times that are still on sale at `now`, in Unix seconds.
     pub(crate) fn started_on_sale(&self, doc: DocId, now: i64) -> impl Iterator<Item = i64> + '_ {
-        let read = || self.late_starts.values_for_doc(doc).zip(self.late_ends.values_for_doc(doc));
-        let periods = self.row(doc).has_late_sales.then(read).into_iter().flatten();
+        let periods = self.late_starts.values_for_doc(doc).zip(self.late_ends.values_for_doc(doc));
         periods.filter(move |(start, end)| *start < now && now < *end).map(|(start, _end)| start)
     }
 
     /// Returns all start times in ascending order, in Unix seconds.
     pub(crate) fn start_times(&self, doc: DocId) -> impl Iterator<Item = i64> + '_ {
-        let Range { start, end } = self.row(doc).starts;
-        self.starts[start as usize..end as usize].iter().copied()
+        self.starts.of(doc).iter().copied()
     }
 
     pub(crate) fn point(&self, doc: DocId) -> Option<Point> {
@@ -179,33 +209,24 @@ impl SegmentColumns {
     }
 }
 
-/// Returns a row for each document, and the start times that the rows refer to.
-fn decode_rows(segment: &SegmentReader) -> Result<(Vec<Row>, Vec<i64>), TantivyError> {
+fn decode_rows(segment: &SegmentReader, starts: &StartTimes) -> Result<Vec<Row>, TantivyError> {
     let fields = segment.fast_fields();
     let id_high = fields.u64(fast::RESULT_ID_HIGH)?;
     let id_low = fields.u64(fast::RESULT_ID_LOW)?;
     let kind = fields.u64(fast::KIND)?;
-    let start_times = fields.i64(fast::START_TIMES)?;
     let late_starts = fields.i64(fast::LATE_STARTS)?;
     let popularity = fields.u64(fast::POPULARITY)?;
     let rating = fields.u64(fast::RATING)?;
-    let mut starts = Vec::with_capacity(start_times.values.num_vals() as usize);
-    let decode = |doc| {
-        let first_start = starts.len();
-        starts.extend(start_times.values_for_doc(doc));
-        starts[first_start..].sort_unstable();
-        Row {
-            id: read_u128(&id_high, &id_low, doc),
-            // A column has fewer than 2^32 values, and a rating is at most 5,000.
-            starts: first_start as u32..starts.len() as u32,
-            log_popularity: (1.0 + popularity.first(doc).unwrap_or_default() as f32).ln(),
-            rating_thousandths: rating.first(doc).unwrap_or_default() as u16,
-            kind: kind.first(doc).and_then(Kind::from_code).unwrap_or(Kind::Other),
-            has_late_sales: late_starts.first(doc).is_some(),
-        }
+    let decode = |doc| Row {
+        id: read_u128(&id_high, &id_low, doc),
+        first_start: starts.of(doc).first().copied().unwrap_or(NO_START),
+        log_popularity: (1.0 + popularity.first(doc).unwrap_or_default() as f32).ln(),
+        // At most 5,000.
+        rating_thousandths: rating.first(doc).unwrap_or_default() as u16,
+        kind: kind.first(doc).and_then(Kind::from_code).unwrap_or(Kind::Other),
+        has_late_sales: late_starts.first(doc).is_some(),
     };
-    let rows = (0..segment.max_doc()).map(decode).collect();
-    Ok((rows, starts))
+    Ok((0..segment.max_doc()).map(decode).collect())
 }
 
 /// Reads a 128-bit number that is stored in two columns.

@@ -87,8 +87,9 @@ pub(crate) fn expand_word(
             found.insert(longer, expansion);
         }
     }
-    for typos in 1..=typos_max(word) {
-        for (near, documents) in fuzzy_matches(snapshot, snapshot.fields.words, word, typos)? {
+    if typos_max(word) > 0 {
+        for (near, documents) in fuzzy_matches(snapshot, snapshot.fields.words, word, typos_max(word))? {
+            let typos = if strsim::osa_distance(word, &near) <= 1 { 1 } else { 2 };
             let expansion = Expansion { word: near.clone(), typos, is_longer: false, documents };
             found.entry(near).or_insert(expansion);
         }

@@ -72,12 +72,17 @@ impl Highlighter {
         marks
     }
 
-    /// Rules out most words without stemming them, which is slow. A stem keeps its word's ASCII initial.
+    /// Rules out most words without stemming them, which is slow. A stem keeps its word's ASCII initial. If the word
+    /// has only ASCII letters, it keeps all but its own last two.
     fn may_match(&self, word: &str) -> bool {
-        word.chars().next().filter(char::is_ascii).is_none_or(|initial| {
-            let mut stems = self.stems.iter().chain(self.phrases.iter().flatten());
-            stems.any(|stem| stem.starts_with(initial.to_ascii_lowercase()))
-        })
+        let is_plain = word.bytes().all(|byte| byte.is_ascii_alphabetic());
+        let begins_like = |stem: &String| {
+            let length = if is_plain { stem.len().saturating_sub(2).max(1) } else { 1 };
+            let starts = word.as_bytes().get(..length).zip(stem.as_bytes().get(..length));
+            starts.is_some_and(|(word, stem)| word.eq_ignore_ascii_case(stem))
+        };
+        !word.starts_with(|initial: char| initial.is_ascii())
+            || self.stems.iter().chain(self.phrases.iter().flatten()).any(begins_like)
     }
 }
 
@@ -173,6 +178,12 @@ mod tests {
                 "for {query:?} in {text:?}"
             );
         }
+    }
+
+    #[test]
+    fn a_word_matches_itself_although_stemming_replaces_its_ending() {
+        let words = "possibility relational organization dying skies only hoping geologist agency conditional sensitivity a";
+        assert_eq!(highlighter_for(words).highlight(words).marks.len(), words.split(' ').count());
     }
 
     #[test]
