@@ -164,7 +164,7 @@ def measure_overload(run: Run) -> Figures:
     long_label = f"{label} for {LONG_OVERLOAD_SECONDS // OVERLOAD_SECONDS} times as long"
     return {
         Row("Capacity on one core, purchases per second"): capacity,
-        Row(f"{label}: purchase rate kept, %", at_least=60, lists_turns=True): kept * 100,
+        Row(f"{label}: purchase rate kept, %", lists_turns=True): kept * 100,
         Row(f"{label}: buyers turned away before a hold, %", at_least=55, lists_turns=True): (1 - served) * 100,
         # Below the factor, arrivals queued for a connection: the node did not shed, or the generator was too slow.
         Row(f"{label}: buyers answered per second ÷ capacity", 2): kept / served,

@@ -176,7 +176,7 @@ def measure_cost(run: Run) -> Figures:
         uncached_us, uncached_ratio = compare(uncached)
     return {
         Row("A request of the mix, node CPU in µs"): statistics.median(cost for cost, _ratio in mixes),
-        Row("A request of the mix ÷ `/health`", 1, at_most=7): statistics.median(ratio for _cost, ratio in mixes),
+        Row("A request of the mix ÷ `/health`", 1, at_most=6): statistics.median(ratio for _cost, ratio in mixes),
         Row("A cached feed, node CPU in µs"): cached_us,
         Row("A cached feed ÷ `/health`", 1): cached_ratio,
         Row("An uncached feed, node CPU in µs"): uncached_us,
