@@ -473,17 +473,18 @@ let options = RenewalOptions { lifetime: *lifetime.borrow_and_update(), ..Renewa
                     // Drop it even if its address is unknown, because it may connect to this node.
                     transport.forget(gone.id);
                 }
+                let is_removed =
+                    |id: &NodeId| view.nodes().get(id).is_some_and(|node| node.status == NodeStatus::Removed);
                 for office in view.offices().keys().filter(|node| **node != own) {
-                    let is_removed =
-                        view.nodes().get(office).is_some_and(|node| node.status == NodeStatus::Removed);
-                    if let Err(error) = belonging.save_office(*office, is_removed) {
+                    if let Err(error) = belonging.save_office(*office, is_removed(office)) {
                         tracing::warn!(%office, %error, "failed to save a box office's membership record");
                     }
                 }
                 if has_news && !peers.is_empty() {
                     membership.announce(&peers);
                 }
-                if !peers.is_empty()
+                // A view without peers may only be behind, so it must list the stored ones as removed.
+                if (!peers.is_empty() || belonging.peers().iter().all(|(peer, _address)| is_removed(peer)))
                     && let Err(error) = belonging.save_peers(&peers)
                 {
                     tracing::warn!(%error, "failed to save peer addresses");

@@ -224,3 +224,17 @@ async fn doctor_checks_the_peers_of_running_and_stopped_members() {
     fleet.kill(1).unwrap();
     Report::run(&config).await.assert_has("peers", "failed", "does not respond");
 }
+
+#[tokio::test]
+async fn the_last_member_forgets_its_removed_peer() {
+    let folder = create_temp_dir();
+    let program = Executable { file: binary_path(), before: Vec::new() };
+    let fleet = Fleet::start(program, 2, folder.path()).await.unwrap();
+    let config = fleet.settings(1);
+    let removal = run(&["cluster", "remove", "node-2", "--yes", "--config", &config]).await;
+    assert!(removal.status.success(), "{removal:?}");
+    poll_until("an empty list of peers", async || {
+        Report::run(Path::new(&config)).await.has("peers", "skipped", "no other node").then_some(())
+    })
+    .await;
+}
