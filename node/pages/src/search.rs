@@ -143,7 +143,8 @@ pub(super) async fn show_search_results(
     };
     let location = location.with_country(locations::location_parser(page_context.texts()).country);
     let found = form.run_search(&page_context, &location).await;
-    let frame = page_context.shop_layout(NavItem::Elsewhere, &form.shop, &form.shop.path("/search"));
+    let mut frame = page_context.shop_layout(NavItem::Elsewhere, &form.shop, &form.shop.path("/search"));
+    frame.search_words.clone_from(&form.q);
     let page = match found {
         Ok(found) => {
             let products = Products::find(&page_context, &form, &found.results).await;

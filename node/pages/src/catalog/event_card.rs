@@ -64,11 +64,7 @@ impl EventCard {
         let next = listed.next.as_deref().map(|next| first_with_tickets(app, catalog, next, now_ms));
         let venue = next.and_then(|next| catalog.venue(next.venue));
         let dates = catalog.listed_showtimes(listed.event.id, now_ms).take(PERFORMANCE_COUNT_MAX + 1).count();
-        // Link to the performance that the card shows.
-        let later = next.filter(|next| {
-            catalog.next_performance(next.event, now_ms).is_some_and(|first| first.id != next.id)
-        });
-        let query = later.map(|next| format!("?at={}&date={}", next.venue, next.id)).unwrap_or_default();
+        let query = performance_query(catalog, next, now_ms);
         let note = match dates {
             0 => no_dates_note(catalog, texts, listed.event.id),
             1 => String::new(),
@@ -133,6 +129,15 @@ pub(crate) fn first_with_tickets<'c>(
     let later = catalog.showtimes_at(next.event, next.venue, next.schedule.starts_at_ms.max(now_ms));
     let mut later = later.take(PERFORMANCE_COUNT_MAX).map(Arc::as_ref);
     later.find(|shown| shown.status == PerformanceStatus::Scheduled && has_tickets(shown)).unwrap_or(next)
+}
+
+/// Returns the query string that opens an event's page at the performance that a card shows. It is empty for the next
+/// performance, where the page opens anyway.
+pub(crate) fn performance_query(catalog: &CatalogIndex, shown: Option<&Performance>, now_ms: u64) -> String {
+    let later = shown.filter(|shown| {
+        catalog.next_performance(shown.event, now_ms).is_some_and(|first| first.id != shown.id)
+    });
+    later.map(|shown| format!("?at={}&date={}", shown.venue, shown.id)).unwrap_or_default()
 }
 
 /// Returns the label of an event without upcoming performances.

@@ -10,7 +10,7 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::Performance;
 use marquee_texts::{FormattedTime, Texts};
 
-use crate::catalog::event_card::{first_with_tickets, no_dates_note};
+use crate::catalog::event_card::{first_with_tickets, no_dates_note, performance_query};
 use crate::catalog::images::ImageView;
 use crate::catalog::sale_state::{SaleState, availability_note};
 use crate::web::formatting::type_label;
@@ -122,7 +122,7 @@ impl ResultCard {
             snippet: item.snippet.map(split_highlights).unwrap_or_default(),
             is_sold_out: availability.is_sold_out(),
             stars: rating.map(|mean| (mean * 10.0).round() as u64),
-            href: item.path,
+            href: item.path + &performance_query(catalog, performance, now_ms),
             when,
             from,
             order_fees,

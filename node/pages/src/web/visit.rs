@@ -134,6 +134,8 @@ pub(crate) struct PageLayout {
     pub(crate) card_shop: Option<String>,
     /// The footer's line that names the legal seller or the operator. May be empty.
     pub(crate) legal_notice: String,
+    /// The text in the header's search box.
+    pub(crate) search_words: String,
     /// Age of this node's data, if it is stale enough to warn about.
     pub(crate) stale: Option<String>,
     /// Text of the draft preview banner.
@@ -313,6 +315,7 @@ impl PageContext {
             card_shop: None,
             storefront: None,
             legal_notice: String::new(),
+            search_words: String::new(),
             support: self
                 .caller
                 .claims()

@@ -400,7 +400,7 @@ async fn the_page_shows_its_conditions_and_asks_for_an_unknown_location() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_search_for_a_day_uses_the_prices_of_that_day() {
+async fn a_search_for_a_day_uses_its_prices_and_links_to_it() {
     let show = SalesFixture::open().await;
     let first = show.house.app.selling.performance(show.performance).unwrap();
     let mut offer = default_offer(&HOLD_TERMS, show.house.app.now_ms() + 72 * 3_600_000);
@@ -414,12 +414,16 @@ async fn a_search_for_a_day_uses_the_prices_of_that_day() {
         hall: first.hall,
         offer,
     };
-    apply_catalog_action(&show.house, action).await;
+    let Outcome::Created(made) = apply_catalog_action(&show.house, action).await else { panic!() };
+    let [CreatedEntity::Performance(later)] = made[..] else { panic!() };
     wait_for_index(&show, async || search_page(&show, &format!("q={day}")).await["total"] == 1).await;
 
     for (price, total) in [("+under+30", 0), ("&price_max=30", 0), ("+under+60", 1)] {
         assert_eq!(search_page(&show, &format!("q={day}{price}")).await["total"], total, "{price}");
     }
-    assert_shows(&show.get(&format!("/search?q={day}"), &[("accept", "text/html")]).await, 200, &["$55.00"]);
+    let page = show.get(&format!("/search?q={day}"), &[("accept", "text/html")]).await;
+    let link_end = format!("date={later}\"");
+    let search_box = format!("type=\"search\" name=\"q\" value=\"{day}\"");
+    assert_shows(&page, 200, &["$55.00", &link_end, &search_box]);
     show.close().await;
 }
