@@ -28,8 +28,10 @@ SKIPPED = {
     "routes that need an order for gift cards": r"/gift-cards\.pdf$",
     "routes that need the demo": r"^/demo$",
     "static files": r"\{hash\}|^/styleguide$|^/organizer/help/",
-    "routes that need a cluster": r"^/v1/cluster/(settings|rebalance|repair|placement-rules|edge-cred|venues/)|/stock$",
-    "routes that need a guest's order, a review or a waiting room": r"/erasure$|/reviews/mine$|^/v1/.*/waiting-room$",
+    "routes that need a cluster": r"^/v1/cluster/(assign|settings|rebalance|repair|placement|edge-|venues/)|/stock$",
+    "routes that need a guest's order, a review or a waiting room": (
+        r"^/(bookings|tickets)/.*/erasure$|/reviews/mine$|^/v1/.*/waiting-room$"
+    ),
 }
 # The query strings with which a route is measured. The default is none.
 QUERIES = {
@@ -61,6 +63,9 @@ QUERIES = {
         "all_performances=true&q={name}",
         "q={booking_number}",
     ],
+    "/v1/offices/{id}/door/counts": ["performances={performances}"],
+    "/v1/offices/{id}/door/manifests": ["performances={performances}"],
+    "/v1/offices/{id}/door/names": ["performances={performances}"],
     "/v1/offices/{id}/customers": ["q={name}", "q=nobodyatall"],
     "/organizer/events/{id}/bulk-edit": ["upcoming=yes&venue={venues}"],
     "/operator/seller-payments": ["organization={organizations}"],
@@ -135,7 +140,7 @@ class Visitor:
         self._values = {
             **dict.fromkeys(["venues", "theaters"], venue["id"]),
             **dict.fromkeys(["events", "movies", "event"], sample["event"]),
-            **dict.fromkeys(["orders", "bookings"], sample["id"]),
+            **dict.fromkeys(["orders", "bookings", "customers"], sample["id"]),
             **dict.fromkeys(["organizations", "sellers", "s"], truth["chain"]["organization"]),
             **dict.fromkeys(["holds", "checkout"], hold),
             **dict.fromkeys(["support", "conversations"], conversation),
