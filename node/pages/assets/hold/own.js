@@ -107,7 +107,7 @@ addEventListener("storage", ({ key }) => (key === KEY || key === null) && tell()
 addEventListener("pageshow", ({ persisted }) => persisted && tell());
 
 readPage();
-// A checkout has its own clock, and at a till or a door somebody is at work.
-if (!/^\/(checkout|till|door)\b/.test(location.pathname)) {
+// A checkout has its own clock, and on the staff's pages somebody is at work.
+if (!/^\/(checkout|till|door|organizer)\b/.test(location.pathname)) {
   watch(() => holds().some((hold) => hold.state === "held") && import("./bar.js").catch(() => {}));
 }

@@ -562,7 +562,6 @@ async fn assets_are_immutable_and_small() {
         "words.js",
         "seat-map/basket.js",
         "seat-map/chart.js",
-        "seat-map/choice.js",
         "seat-map/documents.js",
         "seat-map/geometry.js",
         "seat-map/hall.js",
