@@ -191,25 +191,42 @@ async fn owners_and_operators_are_emailed_about_an_overdue_opening_and_an_outage
     cluster.assign().await;
     cluster.trio.town.stop(3).await;
     assert_eq!(cluster.switch(true).await.json()["state"], "waiting");
-    wait_for_subjects(&catcher, "The box office has not opened", "Problem", "should be open").await;
+    wait_for_emails(&catcher, "The box office has not opened", "Problem", "should be open").await;
     cluster.trio.town.start(3).await;
-    wait_for_subjects(&catcher, "The box office is no longer overdue", "Resolved", "should be open").await;
+    wait_for_emails(&catcher, "The box office is no longer overdue", "Resolved", "should be open").await;
 
     cluster.trio.town.stop(3).await;
-    wait_for_subjects(&catcher, "online sales have stopped", "Problem", "is open but not responding").await;
+    wait_for_emails(&catcher, "online sales have stopped", "Problem", "is open but not responding").await;
     cluster.trio.town.start(3).await;
-    wait_for_subjects(&catcher, "outage has ended", "Resolved", "is open but not responding").await;
-    let about_office = catcher.messages().into_iter().filter(|email| email.subject.contains("box office"));
+    wait_for_emails(&catcher, "outage has ended", "Resolved", "is open but not responding").await;
+    let about_office = headlines(&catcher).into_iter().filter(|headline| headline.contains("box office"));
     assert_eq!(about_office.count(), 8);
     cluster.trio.close().await;
 }
 
 /// Waits for the owner's e-mail, and for the operator's with this label and problem.
-async fn wait_for_subjects(catcher: &MailCatcher, to_owner: &str, label: &str, problem: &str) {
+async fn wait_for_emails(catcher: &MailCatcher, to_owner: &str, label: &str, problem: &str) {
     wait_until(to_owner, || {
-        let emails = catcher.messages();
-        emails.iter().any(|email| email.subject.ends_with(to_owner))
-            && emails.iter().any(|email| email.subject.starts_with(label) && email.subject.contains(problem))
+        let headlines = headlines(catcher);
+        headlines.iter().any(|headline| headline.ends_with(to_owner))
+            && headlines.iter().any(|headline| headline.starts_with(label) && headline.contains(problem))
     })
     .await;
+}
+
+/// Returns the subjects of the e-mails, but for an alert the first sentence of each announcement. An alert combines those
+/// that are due together, and its subject names only one.
+fn headlines(catcher: &MailCatcher) -> Vec<String> {
+    let announcement = |paragraph: &str| {
+        let (lead, words) = paragraph.split_once('\n')?;
+        let labels = [("Problem since", "Problem"), ("This problem ended", "Resolved")];
+        let (_start, label) = labels.into_iter().find(|(start, _label)| lead.starts_with(start))?;
+        Some(format!("{label}: {}", words.split(". ").next()?))
+    };
+    let mut headlines = Vec::new();
+    for email in catcher.messages() {
+        let announced: Vec<_> = email.text.replace('\r', "").split("\n\n").filter_map(announcement).collect();
+        headlines.extend(if announced.is_empty() { vec![email.subject] } else { announced });
+    }
+    headlines
 }
