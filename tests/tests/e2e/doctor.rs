@@ -229,8 +229,13 @@ async fn doctor_checks_the_peers_of_running_and_stopped_members() {
 async fn the_last_member_forgets_its_removed_peer() {
     let folder = create_temp_dir();
     let program = Executable { file: binary_path(), before: Vec::new() };
-    let fleet = Fleet::start(program, 2, folder.path()).await.unwrap();
+    let mut fleet = Fleet::start(program, 1, folder.path()).await.unwrap();
+    fleet.join(2).await.unwrap();
     let config = fleet.settings(1);
+    poll_until("a connected peer", async || {
+        Report::run(Path::new(&config)).await.has("peers", "ok", "is connected").then_some(())
+    })
+    .await;
     let removal = run(&["cluster", "remove", "node-2", "--yes", "--config", &config]).await;
     assert!(removal.status.success(), "{removal:?}");
     poll_until("an empty list of peers", async || {
