@@ -330,7 +330,7 @@ pub enum PriceBand {
 pub enum MatchStrictness {
     /// All words match.
     Strict,
-    /// Unknown words were treated as misspelled, and the last word as a prefix.
+    /// Unknown words were treated as misspelled, and the last required word as a prefix.
     Tolerant,
     /// All words were treated as possibly misspelled.
     Fuzzy,

@@ -22,7 +22,8 @@ pub(crate) struct QueryWords {
     pub(crate) genres: Vec<String>,
     /// All typed words, in order.
     pub(crate) all: Vec<String>,
-    /// Whether the last required word ends the query, so that the user may still be typing it.
+    /// Whether the last required term is a word that may be the beginning of a longer one. Optional words after it do not
+    /// change that, so "puppet show" finds what "puppet" finds.
     pub(crate) is_last_open: bool,
 }
 
@@ -103,10 +104,7 @@ impl QueryWords {
             }
             phrase = chunk.phrase;
         }
-        words.is_last_open = matches!(
-            (chunks.last(), words.required.last()),
-            (Some((chunk, None)), Some(RequiredTerm::Word(word))) if chunk.words.last() == Some(word)
-        );
+        words.is_last_open = matches!(words.required.last(), Some(RequiredTerm::Word(_)));
         if !words.has_search_words() {
             words.require(|word| synonyms::kind_for_word(word).is_some());
         }

@@ -21,6 +21,7 @@ use crate::fold::fold;
 use crate::index::{Index, Snapshot};
 use crate::places::{CityName, Point, PostalCode, VenueLocations as _, cities};
 use crate::query::{Refusal, SearchError};
+use crate::schema::tag;
 use crate::scope::any_event_query;
 use crate::text;
 
@@ -61,7 +62,7 @@ pub enum SuggestionTarget {
     Named(Kind, DocumentKey),
     /// A city with venues.
     City,
-    /// A genre. The suggested text is in lowercase without accents.
+    /// A genre. The suggested text is in lowercase.
     Genre,
 }
 
@@ -297,7 +298,7 @@ impl Suggester<'_> {
             for (tag, documents) in self.most_frequent_tags(&format!("{prefix}{typed}"))? {
                 let text = match what {
                     SuggestionTarget::City => self.city_label_for_tag(&tag)?,
-                    SuggestionTarget::Genre | SuggestionTarget::Named(..) => tag[prefix.len()..].to_owned(),
+                    SuggestionTarget::Genre | SuggestionTarget::Named(..) => self.genre_for_tag(&tag)?,
                 };
                 let score = (1.0 + (1.0 + documents as f32).ln()) * name_match_boost(&fold(&text), typed);
                 tagged.push((score, Suggestion { text, what }));
@@ -362,6 +363,29 @@ impl Suggester<'_> {
             }
         }
         Ok(label)
+    }
+
+    /// Returns the genre as a document with this tag spells it, in lowercase. The tag itself has no accents.
+    /// Returns an empty string, which is never suggested, if only deleted documents have the tag.
+    fn genre_for_tag(&self, wanted: &str) -> Result<String, TantivyError> {
+        let term = Term::from_field_text(self.snapshot.fields.tags, wanted);
+        for (nth, segment) in (0..).zip(self.snapshot.searcher.segment_readers()) {
+            let index = segment.inverted_index(self.snapshot.fields.tags)?;
+            let Some(mut postings) = index.read_postings(&term, IndexRecordOption::Basic)? else { continue };
+            while postings.doc() != TERMINATED && segment.is_deleted(postings.doc()) {
+                postings.advance();
+            }
+            if postings.doc() != TERMINATED {
+                let stored: TantivyDocument =
+                    self.snapshot.searcher.doc(DocAddress::new(nth, postings.doc()))?;
+                let mut genres = self.snapshot.fields.read_stored(&stored).genres.into_iter();
+                return Ok(genres
+                    .find(|genre| tag::genre(genre) == wanted)
+                    .unwrap_or_default()
+                    .to_lowercase());
+            }
+        }
+        Ok(String::new())
     }
 }
 

@@ -65,7 +65,10 @@ pub(super) fn parse_audience(scanner: &mut Scanner<'_>) -> Option<Audience> {
 /// Parses "kids", "Kinder ab 6" or "hija de 5 años".
 fn parse_group(scanner: &mut Scanner<'_>) -> Option<Audience> {
     let is_subject = scanner.follows(SUBJECT_PREPOSITIONS, 3) && !scanner.follows("for|fur|para|how|what", 2);
-    if is_subject || scanner.is_at("kind of|family drama|family dramas|family saga") {
+    // "El niño" begins a title, whereas "para el niño" names the audience.
+    let is_one_child =
+        scanner.is_at("nino|nina") && scanner.follows("el|la", 1) && !scanner.follows("para|con|a", 2);
+    if is_subject || is_one_child || scanner.is_at("kind of|family drama|family dramas|family saga") {
         return None;
     }
     // A son or daughter can have any age.

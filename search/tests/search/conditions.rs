@@ -91,6 +91,26 @@ fn a_long_run_does_not_lower_the_rank() {
 }
 
 #[test]
+fn a_general_word_does_not_hide_the_completion_of_a_word() {
+    for text in ["padding", "padding show", "padding movie tickets"] {
+        let hits = search(&Scope::default(), &test_query(text)).results.hits;
+        assert_eq!(names(&hits), ["paddington"], "{text}");
+    }
+}
+
+#[test]
+fn a_suggested_genre_keeps_its_accents() {
+    let index = Index::in_memory(Options::default()).unwrap();
+    let mut writer = index.writer().unwrap();
+    let mut document = Document::new(DocumentKey::event_at_venue(1, 1), Kind::Movie, "Heat");
+    document.genres = vec!["Drama".to_owned(), "Títeres".to_owned()];
+    writer.put(&document).unwrap();
+    writer.commit(b"").unwrap();
+    let suggestions = index.suggest("tite", None, test_query("").now).unwrap();
+    assert_eq!(suggestions.into_iter().map(|suggestion| suggestion.text).collect::<Vec<_>>(), ["títeres"]);
+}
+
+#[test]
 fn a_guessed_location_does_not_answer_near_me() {
     let query = Query { near: Some(zip_point("53202")), ..test_query("movies near me") };
     for is_guessed in [false, true] {
