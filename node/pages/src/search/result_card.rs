@@ -12,7 +12,7 @@ use marquee_texts::{FormattedTime, Texts};
 
 use crate::catalog::event_card::{first_with_tickets, no_dates_note, performance_query};
 use crate::catalog::images::ImageView;
-use crate::catalog::sale_state::{SaleState, availability_note};
+use crate::catalog::sale_state::{SaleState, availability_note, event_sale_notice};
 use crate::web::formatting::type_label;
 
 /// Maximum number of an event's performances among which its lowest price is sought.
@@ -93,7 +93,8 @@ impl ResultCard {
             performance.map(|shown| spread.public_availability(shown, now_ms)).unwrap_or_default();
         let note = match (performance, event) {
             (Some(shown), _) => sale_note(app, texts, shown, &availability, now_ms).unwrap_or_default(),
-            (None, Some(event)) => no_dates_note(catalog, texts, event.id),
+            (None, Some(event)) => event_sale_notice(app, texts, event.id, now_ms)
+                .unwrap_or_else(|| no_dates_note(catalog, texts, event.id)),
             (None, None) => String::new(),
         };
         let from = performance.zip(availability.starting_price()).map(|(shown, own)| {

@@ -52,6 +52,20 @@ pub fn event_documents(
     documents
 }
 
+/// Returns when an event's documents must be rebuilt: an early-bird tier ends, or its last performance is no longer
+/// listed. Search does not find a document whose performances have all passed.
+pub(super) fn documents_expiry_ms(catalog: &CatalogIndex, id: EventId, now_ms: u64) -> Option<u64> {
+    let tier_ends = catalog
+        .listed_showtimes(id, now_ms)
+        .filter_map(|shown| Some(catalog.with_open_tiers(shown).current_tier(now_ms)?.1));
+    let listing_end = catalog
+        .listed_showtimes(id, now_ms)
+        .filter(|shown| shown.status == PerformanceStatus::Scheduled)
+        .map(|shown| shown.schedule.sold_until_ms().max(shown.schedule.starts_at_ms.saturating_add(1)))
+        .max();
+    tier_ends.chain(listing_end).min().filter(|ends_ms| *ends_ms < u64::MAX)
+}
+
 /// Returns an event's age rating, and the periods in which its performances have started and are still on sale.
 pub(super) fn document_extension(catalog: &CatalogIndex, key: DocumentKey, now_ms: u64) -> DocumentExtension {
     let mut extension = DocumentExtension::default();

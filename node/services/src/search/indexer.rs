@@ -20,7 +20,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::documents::{
-    document_extension, event_documents, performer_document, performer_key, venue_document,
+    document_extension, documents_expiry_ms, event_documents, performer_document, performer_key,
+    venue_document,
 };
 use super::nearby::{GridSquare, grid_square_of};
 use super::{IndexingProgress, SearchService, help};
@@ -112,7 +113,7 @@ async fn keep_indexed(
             wanted = IndexJob::Refresh;
             continue;
         }
-        let idle = worker.time_until_tier_ends().min(REFRESH_INTERVAL);
+        let idle = worker.time_until_next_expiry().min(REFRESH_INTERVAL);
         tokio::select! {
             changed = changes.changed() => {
                 if changed.is_err() {
@@ -167,8 +168,8 @@ struct Indexer {
     people: PerformerIndex,
     /// The one-degree grid squares that have had events indexed since the last commit.
     put: BTreeSet<GridSquare>,
-    /// When an event's prices change next because an early-bird tier ends, in Unix milliseconds.
-    tier_ends: BTreeSet<(u64, EventId)>,
+    /// The [`documents_expiry_ms`] of events.
+    expiries: BTreeSet<(u64, EventId)>,
     /// The combined fingerprints of the events that had upcoming performances when their documents were last built.
     upcoming_events: BTreeMap<EventId, u64>,
     venue_fingerprints: BTreeMap<VenueId, u64>,
@@ -182,14 +183,14 @@ impl Indexer {
             writer: None,
             people: PerformerIndex::default(),
             put: BTreeSet::new(),
-            tier_ends: BTreeSet::new(),
+            expiries: BTreeSet::new(),
             upcoming_events: BTreeMap::new(),
             venue_fingerprints: BTreeMap::new(),
         }
     }
 
-    fn time_until_tier_ends(&self) -> Duration {
-        let first = self.tier_ends.first();
+    fn time_until_next_expiry(&self) -> Duration {
+        let first = self.expiries.first();
         first.map_or(Duration::MAX, |(ends_ms, _event)| {
             Duration::from_millis(ends_ms.saturating_sub((self.clock)()))
         })
@@ -262,8 +263,8 @@ impl Indexer {
         &mut self,
         DirtyEntities { mut events, venues }: DirtyEntities,
     ) -> Result<(), IndexError> {
-        while self.time_until_tier_ends().is_zero() {
-            events.extend(self.tier_ends.pop_first().map(|(_ends_ms, event)| event));
+        while self.time_until_next_expiry().is_zero() {
+            events.extend(self.expiries.pop_first().map(|(_ends_ms, event)| event));
         }
         if events.is_empty() && venues.is_empty() {
             return Ok(());
@@ -397,11 +398,8 @@ impl Indexer {
             availability.left().map_or(0, |left| u64::from(availability.capacity().saturating_sub(left)))
         };
         for event in events {
-            let ends = catalog.listed_showtimes(*event, now_ms).filter_map(|shown| {
-                catalog.with_open_tiers(shown).current_tier(now_ms).map(|(_tier, ends_ms)| ends_ms)
-            });
-            self.tier_ends
-                .extend(ends.min().filter(|ends_ms| *ends_ms < u64::MAX).map(|ends_ms| (ends_ms, *event)));
+            self.expiries
+                .extend(documents_expiry_ms(catalog, *event, now_ms).map(|ends_ms| (ends_ms, *event)));
         }
         let of = |event: &EventId| EventDocuments {
             event: *event,

@@ -143,6 +143,38 @@ async fn search_follows_catalog_changes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn canceled_and_just_finished_events_are_found_and_labeled() {
+    let show = SalesFixture::open().await;
+    let page = async || show.get("/search?q=harbour", &[("accept", "text/html")]).await;
+    let is_undated = async || {
+        let found = search_page(&show, "q=harbour").await;
+        found["total"] == 1 && found["items"][0]["performance"].is_null()
+    };
+    let first = show.house.app.selling.performance(show.performance).unwrap();
+    for performance in [show.performance, show.other_performance] {
+        let cancel = Action::CancelPerformance { performance, version: None, reason: "Storm".to_owned() };
+        apply_catalog_action(&show.house, cancel).await;
+    }
+    wait_for_index(&show, is_undated).await;
+    assert_shows(&page().await, 200, &["Canceled"]);
+
+    // No catalog change follows the start of this performance.
+    let mut offer = default_offer(&HOLD_TERMS, show.house.app.now_ms());
+    offer.schedule.starts_at_ms = show.house.app.now_ms() + 1_000;
+    offer.schedule.on_sale_until_ms = offer.schedule.starts_at_ms;
+    let action = Action::CreatePerformance {
+        key: None,
+        event: first.event,
+        event_owner: None,
+        hall: first.hall,
+        offer,
+    };
+    apply_catalog_action(&show.house, action).await;
+    wait_for_index(&show, is_undated).await;
+    show.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn wheelchair_filter_finds_halls_with_accessible_seats() {
     let show = SalesFixture::open().await;
     let event = create_event_on_sale(
