@@ -26,7 +26,7 @@ const BIN_DIR: &str = "/usr/lib/postgresql/15/bin";
 /// Timeout for the server to accept connections.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Server settings suited to this benchmark. Disabling fsync only speeds up loading, which is not compared.
+/// Server settings suited to this benchmark. Disabling fsync speeds up only the loading.
 /// JIT is off because compiling these queries takes longer than running them.
 const SETTINGS: &[&str] = &[
     "listen_addresses=",
