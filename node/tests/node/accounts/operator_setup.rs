@@ -36,6 +36,12 @@ async fn new_operator_lands_on_the_checklist() {
     for step in ["brand", "legal", "mail", "gateway", "seller", "event", "purchase", "backup", "live"] {
         assert_step(&page, step, false);
     }
+    let page = browser.get("/organizer/setup").await;
+    let seller_steps = body_text(&page);
+    assert!(
+        seller_steps.contains("setup-page") && !seller_steps.contains("setup-complete"),
+        "{seller_steps}"
+    );
 
     PaymentMode::Sandbox.store(&node.app.replica, 0).await.unwrap();
     node.app.replica.context().set_config_argument("node-a.toml".to_owned());

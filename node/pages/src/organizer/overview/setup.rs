@@ -87,7 +87,7 @@ pub(in crate::organizer) async fn show_checklist(organizer: OrganizerContext) ->
     organizer.render(&SetupPage {
         frame: organizer.layout(NavItem::Organize),
         name: record.profile.name.clone(),
-        is_complete: restrictions.is_empty() && is_complete(&organizer),
+        is_complete: restrictions.is_empty() && CatalogProgress::read(&organizer).is_published,
         restrictions,
         steps: build_steps(&organizer, &record),
     })
