@@ -131,13 +131,13 @@ pub(crate) fn first_with_tickets<'c>(
     later.find(|shown| shown.status == PerformanceStatus::Scheduled && has_tickets(shown)).unwrap_or(next)
 }
 
-/// Returns the query string that opens an event's page at the performance that a card shows. It is empty for the next
+/// Returns the query string and fragment that open an event's page at the performance that a card shows. It is empty for the next
 /// performance, where the page opens anyway.
 pub(crate) fn performance_query(catalog: &CatalogIndex, shown: Option<&Performance>, now_ms: u64) -> String {
     let later = shown.filter(|shown| {
         catalog.next_performance(shown.event, now_ms).is_some_and(|first| first.id != shown.id)
     });
-    later.map(|shown| format!("?at={}&date={}", shown.venue, shown.id)).unwrap_or_default()
+    later.map(|shown| format!("?at={}&date={}#linked-day", shown.venue, shown.id)).unwrap_or_default()
 }
 
 /// Returns the label of an event without upcoming performances.

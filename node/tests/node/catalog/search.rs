@@ -16,6 +16,7 @@ use crate::fixtures::sales_fixture::{
 use crate::fixtures::test_cluster::with_timeout;
 use crate::fixtures::test_node::TestNode;
 use crate::selling::checkout_page::assert_shows;
+use crate::web::pages::body_text;
 
 const HOLD_TERMS: HoldTerms = HoldTerms { hold_ms: 600_000, ticket_limit: 0 };
 
@@ -454,8 +455,15 @@ async fn a_search_for_a_day_uses_its_prices_and_links_to_it() {
         assert_eq!(search_page(&show, &format!("q={day}{price}")).await["total"], total, "{price}");
     }
     let page = show.get(&format!("/search?q={day}"), &[("accept", "text/html")]).await;
-    let link_end = format!("date={later}\"");
+    let link_end = format!("date={later}#linked-day\"");
     let search_box = format!("type=\"search\" name=\"q\" value=\"{day}\"");
     assert_shows(&page, 200, &["$55.00", &link_end, &search_box]);
+
+    let event = show.get(&format!("/events/{}?date={later}", first.event), &[("accept", "text/html")]).await;
+    assert_shows(&event, 200, &["href=\"#linked-day\""]);
+    let html = body_text(&event);
+    let (earlier_days, linked_day) = html.split_once("id=\"linked-day\"").unwrap();
+    assert!(earlier_days.contains(&format!("href=\"/performances/{}\"", first.id)));
+    assert!(linked_day.contains(&format!("href=\"/performances/{later}\"")));
     show.close().await;
 }

@@ -43,6 +43,8 @@ pub(super) struct PerformanceBatch {
     pub(super) only: Option<VenueId>,
     has_more: bool,
     picker: Option<DayPicker>,
+    /// The day of the performance that the page's link names. `None` with a picker, which shows only that day.
+    linked_day: Option<Date>,
 }
 
 pub(super) struct Showtimes {
@@ -69,6 +71,8 @@ pub(super) struct VenueOption {
 pub(super) struct DayShowtimes {
     pub(super) when: FormattedTime,
     pub(super) stages: Vec<VenueShowtimes>,
+    /// Whether this day has the anchor `#linked-day`.
+    pub(super) is_linked: bool,
 }
 
 pub(super) struct VenueShowtimes {
@@ -149,7 +153,8 @@ impl PerformanceBatch {
         };
         let first_ms = shown.first().map_or(now_ms, |first| first.schedule.starts_at_ms.max(now_ms));
         let described = upcoming(first_ms).take(DESCRIBED_MAX).cloned().collect();
-        Self { shown, described, venues, only, has_more, picker }
+        let linked_day = wanted.filter(|_day| named.is_some() && picker.is_none());
+        Self { shown, described, venues, only, has_more, picker, linked_day }
     }
 }
 
@@ -218,9 +223,11 @@ impl Showtimes {
         for performance in &dates.shown {
             let (venue, showing) =
                 (performance.venue, ShowtimeButton::new(app, catalog, texts, performance, now_ms));
-            let day = days.entry(listed_day(catalog, performance, now_ms));
-            let stages = &mut day
-                .or_insert_with(|| DayShowtimes { when: showing.day.clone(), stages: Vec::new() })
+            let day = listed_day(catalog, performance, now_ms);
+            let is_linked = dates.linked_day == Some(day);
+            let stages = &mut days
+                .entry(day)
+                .or_insert_with(|| DayShowtimes { when: showing.day.clone(), stages: Vec::new(), is_linked })
                 .stages;
             // When daylight saving time ends, an hour occurs twice, with two zone abbreviations.
             match stages.iter_mut().find(|stage| stage.venue == venue && stage.zone == showing.when.zone) {
@@ -266,7 +273,12 @@ impl Showtimes {
 
     /// Returns the target of the page's main button.
     pub(super) fn tickets_href(&self) -> &str {
-        self.only().and_then(|only| only.href.as_deref()).unwrap_or("#performances")
+        let anchor = if self.has_linked_day() { "#linked-day" } else { "#performances" };
+        self.only().and_then(|only| only.href.as_deref()).unwrap_or(anchor)
+    }
+
+    pub(super) fn has_linked_day(&self) -> bool {
+        self.days.iter().any(|day| day.is_linked)
     }
 
     /// Returns the URL of a performance whose waitlist the visitor can join: the first one that is not yet on
