@@ -46,7 +46,7 @@ spec:
                 matchLabels: { app: marquee }
       containers:
         - name: marquee
-          image: registry.example.com/marquee:0.1.2
+          image: registry.example.com/marquee:0.1.3
           command: [marquee-start]
           env:
             - name: POD_NAME
