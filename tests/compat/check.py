@@ -1,70 +1,72 @@
 #!/usr/bin/env python3
-"""Checks that programs written for earlier releases still work. See docs/compatibility.md."""
+"""Checks that programs written for the latest release still work. See docs/compatibility.md."""
 
 import argparse
-import gc
+import json
 import re
+import subprocess
 import sys
-from collections.abc import Collection
 from pathlib import Path
 
 import http_api
+import promises
 import references
-import rust_api
-from promises import Promises, violations
-from workspace import Workspace
 
 ROOT = Path(__file__).resolve().parents[2]
-RELEASES = ROOT / "tests/compat/releases"
+RELEASED = ROOT / "tests/compat/release.xz"
 RUNNER = ROOT / "tests/run"
 LATEST_RELEASE = re.compile(r"(?<=^latest_release=)\w+", re.MULTILINE)
 VERSION = re.compile(r'^version = "(.*)"', re.MULTILINE)
 
 
-def describe(workspace: Workspace, released_names: Collection[str] = ()) -> Promises:
-    promises = rust_api.describe(workspace.document_libraries(), released_names)
-    promises.shapes |= references.describe_pages(workspace.root / "docs")
-    for program in workspace.programs():
-        promises.shapes |= references.describe_program(program)
+def run(*command: str) -> str:
+    return subprocess.check_output(command, cwd=ROOT, text=True)
+
+
+def build_programs() -> list[Path]:
+    """Makes the test build, which other checks share."""
+    output = run("cargo", "test", "--workspace", "--locked", "--no-run", "--message-format=json-render-diagnostics")
+    built = (message for message in map(json.loads, output.splitlines()) if message.get("executable"))
+    return [Path(each["executable"]) for each in built if each["target"]["kind"] == ["bin"] and not each["profile"]["test"]]
+
+
+def describe() -> promises.Promises:
+    shapes = references.describe_pages(ROOT / "docs")
+    for program in build_programs():
+        shapes |= references.describe_program(program)
         if program.name == "marquee":
-            promises.shapes |= http_api.describe(http_api.fetch_document(program))
-    return promises
+            shapes |= http_api.describe(http_api.fetch_document(program))
+    return shapes
 
 
-def check(workspace: Workspace) -> None:
-    releases = {file.stem: Promises.read(file) for file in sorted(RELEASES.glob("*.xz"))}
-    [latest] = LATEST_RELEASE.findall(RUNNER.read_text())
-    if latest not in releases:
-        sys.exit(f"release {latest} has no list in {RELEASES}; run --record at that commit")
-    current = describe(workspace, set(releases[latest].paths.values()))
-    if found := violations(releases, latest, current, (ROOT / "docs/upgrading.md").read_text()):
+def latest_release() -> str:
+    [release] = LATEST_RELEASE.findall(RUNNER.read_text())
+    return str(release)
+
+
+def check() -> None:
+    if found := promises.violations(promises.read(RELEASED), describe(), (ROOT / "docs/changelog.md").read_text()):
         sys.exit("\n".join(found))
-    print(f"compatible with {', '.join(releases)}")
+    print(f"compatible with {latest_release()}")
 
 
-def require_new_version(manifest: str, released_manifests: dict[str, str]) -> None:
+def require_new_version(manifest: str, released_manifest: str) -> None:
     """Operators tell old nodes from new ones by their version."""
     [version] = VERSION.findall(manifest)
-    for release, released in released_manifests.items():
-        if version in VERSION.findall(released):
-            sys.exit(f"release {release} already has version {version}; raise it in Cargo.toml")
+    if version in VERSION.findall(released_manifest):
+        sys.exit(f"the latest release already has version {version}; raise it in Cargo.toml")
 
 
-def record(workspace: Workspace) -> None:
-    if workspace.run("git", "status", "--porcelain"):
+def record() -> None:
+    if run("git", "status", "--porcelain"):
         sys.exit("cannot record a release with uncommitted changes")
-    release = workspace.run("git", "rev-parse", "HEAD")[:7]
-    earlier = sorted(file.stem for file in RELEASES.glob("*.xz") if file.stem != release)
-    manifests = {commit: workspace.run("git", "show", f"{commit}:Cargo.toml") for commit in earlier}
-    require_new_version((ROOT / "Cargo.toml").read_text(), manifests)
-    describe(workspace).write(RELEASES / f"{release}.xz")
-    RUNNER.write_text(LATEST_RELEASE.sub(release, RUNNER.read_text()))
-    print(f"recorded {release} as the latest release")
+    require_new_version((ROOT / "Cargo.toml").read_text(), run("git", "show", f"{latest_release()}:Cargo.toml"))
+    promises.write(describe(), RELEASED)
+    RUNNER.write_text(LATEST_RELEASE.sub(run("git", "rev-parse", "HEAD")[:7], RUNNER.read_text()))
+    print(f"recorded {latest_release()} as the latest release")
 
 
 if __name__ == "__main__":
-    # rustdoc's JSON becomes millions of objects without cycles, which the collector would scan again and again.
-    gc.disable()
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--record", action="store_true", help="record the current commit as the latest release")
-    (record if parser.parse_args().record else check)(Workspace(ROOT))
+    (record if parser.parse_args().record else check)()

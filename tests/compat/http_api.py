@@ -8,9 +8,11 @@ import tempfile
 from collections import defaultdict
 from contextlib import closing
 from pathlib import Path
+from typing import Any
 
 from promises import REQUIRES
-from workspace import Json
+
+Json = dict[str, Any]
 
 
 def fetch_document(marquee: Path) -> Json:
