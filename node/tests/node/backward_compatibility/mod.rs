@@ -7,6 +7,7 @@
 //! These tests take minutes, and tests start in alphabetical order, so the module's name must sort early.
 
 mod conversion;
+mod restores;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -120,7 +121,7 @@ fn unpack_tar(mut archive: impl Read, into: &Path) {
             let field = header[from..to].split(|byte| *byte == 0).next().unwrap();
             str::from_utf8(field).unwrap().trim()
         };
-        let (path, length) = (into.join(text(0, 100)), text(124, 136));
+        let (path, length) = (into.join(text(345, 500)).join(text(0, 100)), text(124, 136));
         if text(0, 100).is_empty() {
             return;
         }
@@ -212,7 +213,7 @@ fn replay_log(of: &str, settings: &Settings, group: GroupId, log: &LogContents) 
 
 #[test]
 fn recorded_logs_replay_to_the_same_hashes() {
-    for recording in Recording::unpack_all(|_story| true) {
+    for recording in Recording::unpack_all(|story| !["backup", "archive"].contains(&story)) {
         let (mut all, mut whole) = (BTreeSet::new(), BTreeSet::new());
         for node in recording.nodes() {
             let of = format!("{}, {node}", recording.name);
@@ -258,6 +259,11 @@ impl RecoveredNode {
     async fn open(recording: &Recording, name: &str) -> Self {
         let mut settings = recording.settings(name);
         settings.storage.data_dir = recording.data_dir("crashed", name);
+        Self::start(settings).await
+    }
+
+    async fn start(settings: Settings) -> Self {
+        let name = settings.node.name.to_string();
         if let Some(belonging) = ClusterMembership::read(&settings.storage.data_dir).unwrap() {
             // The recorded certificate is only valid for a few weeks.
             belonging
@@ -276,7 +282,7 @@ impl RecoveredNode {
             let node = Arc::clone(&node);
             async move { node.serve(listener).await.unwrap() }
         });
-        Self { name: name.to_owned(), node, address, serving }
+        Self { name, node, address, serving }
     }
 
     fn app(&self) -> &App {
@@ -370,9 +376,7 @@ async fn assert_recovers(recording: &Recording, committed: &BTreeMap<GroupId, u6
     let address = survivors[0].address;
     let token = sign_in(address).await;
     for told in recording.told["orders"].as_array().unwrap() {
-        let path = format!("/v1/bookings/{}", told["id"].as_str().unwrap());
-        let read = get(address, &token, &path).await.json();
-        assert_json_contains(&format!("{}, {path}", recording.name), &correct_refund(told, &read), &read);
+        assert_same_order(recording, address, &token, told).await;
     }
     assert_same_responses(recording, address, &token).await;
     for survivor in survivors {
@@ -390,6 +394,12 @@ async fn wait_for_leader(nodes: &[RecoveredNode], group: GroupId) {
     });
     let (is_elected, ..) = with_timeout(&format!("a leader of {group}"), select_all(elections)).await;
     assert!(is_elected, "{group} has stopped");
+}
+
+async fn assert_same_order(recording: &Recording, address: SocketAddr, token: &str, told: &Value) {
+    let path = format!("/v1/bookings/{}", told["id"].as_str().unwrap());
+    let read = get(address, token, &path).await.json();
+    assert_json_contains(&format!("{}, {path}", recording.name), &correct_refund(told, &read), &read);
 }
 
 /// Repeats the requests for records other than orders. Only stories from feature level 22 on have them.

@@ -1,0 +1,59 @@
+//! Restores the backups and archives of earlier releases.
+
+use std::process::Command;
+
+use marquee_replication::GroupId;
+use serde_json::Value;
+
+use super::{Recording, RecoveredNode, assert_same_order, lock_ports, sign_in, wait_for_leader};
+
+/// Restores the recording, and asserts that the node has exactly these orders, as the release reported them.
+async fn assert_restores(recording: &Recording, arguments: &[&str], orders: &[&Value]) {
+    let restored = Command::new(env!("CARGO_BIN_EXE_marquee"))
+        .args(["restore", "--config", "n1.toml", "--json"])
+        .args(arguments)
+        .current_dir(recording.folder.path())
+        .output()
+        .unwrap();
+    assert!(restored.status.success(), "{}: {}", recording.name, String::from_utf8_lossy(&restored.stderr));
+    let summary: Value = serde_json::from_slice(&restored.stdout).unwrap();
+    assert_eq!(summary["orders"], orders.len(), "{}: {summary}", recording.name);
+
+    let node = RecoveredNode::start(recording.settings("n1")).await;
+    for group in [GroupId(1), GroupId(2)] {
+        wait_for_leader(std::slice::from_ref(&node), group).await;
+    }
+    let token = sign_in(node.address).await;
+    for order in orders {
+        assert_same_order(recording, node.address, &token, order).await;
+    }
+    node.close().await;
+}
+
+fn all_orders(recording: &Recording) -> Vec<&Value> {
+    recording.told["orders"].as_array().unwrap().iter().collect()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backups_of_earlier_releases_are_restored() {
+    // The two stories have the same ports.
+    let turn = lock_ports("offices").await;
+    for recording in Recording::unpack_all(|story| story == "backup") {
+        assert_restores(&recording, &["--from", "backup"], &all_orders(&recording)).await;
+    }
+    drop(turn);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn archives_of_earlier_releases_are_restored_to_their_end_and_to_a_point_in_time() {
+    let turn = lock_ports("archive").await;
+    let unpack = || Recording::unpack_all(|story| story == "archive");
+    for (whole, part) in unpack().zip(unpack()) {
+        assert_restores(&whole, &[], &all_orders(&whole)).await;
+
+        let mut earlier = all_orders(&part);
+        earlier.retain(|order| part.told["orders_until"].as_array().unwrap().contains(&order["id"]));
+        assert_restores(&part, &["--until", part.told["until"].as_str().unwrap()], &earlier).await;
+    }
+    drop(turn);
+}
