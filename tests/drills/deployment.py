@@ -184,6 +184,10 @@ servers = [{{ url = "{self.inbox.url}" }}]
         ]
 
     def _join(self, machine: Machine, token: str, settings: str = "") -> None:
-        machine.run("join", self.nodes[0].socket_address, "--token", token, *self._node_options(machine))
+        options = self._node_options(machine)
+        if machine is self.box_office:
+            # As behind a venue's router, no peer can connect to it: nothing listens on this UDP port.
+            options += ["--advertise", f"127.0.0.1:{machine.monitor_port}"]
+        machine.run("join", self.nodes[0].socket_address, "--token", token, *options)
         machine.add_settings(LIMITS + settings)
         start(machine)

@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 use marquee_config::{ListenAddress, NodeNetwork, Settings, SettingsSource};
 use marquee_replication::feed::{Feed, FeedOptions, FeedStore, FeedStoreError, FeedStoreOptions};
 use marquee_replication::gossip::{Gossip, GossipOptions};
-use marquee_replication::membership::{Liveness, Member, Membership, MembershipOptions};
+use marquee_replication::membership::{Liveness, Member, Membership, MembershipOptions, reachable_peers};
 use marquee_replication::transport::{
     BindError, Dispatcher, PeerStarts, QuicOptions, QuicTransport, Transport,
 };
@@ -190,6 +190,10 @@ impl ClusterNetwork {
             MembershipOptions { address, incarnation: starts, seed, wan: settings.cluster.replication.wan };
         let membership = Membership::start(Arc::clone(&shared), &switch, options);
         membership.tolerate_stalls();
+        membership.add_box_offices(
+            known.iter().map(|(peer, _at)| *peer).filter(|peer| belonging.is_confined_office(*peer)),
+        );
+        membership.add_box_offices(belonging.is_confined().then_some(node));
         membership.announce(&known);
         let options = GossipOptions {
             cluster: belonging.cluster_name().to_owned(),
@@ -252,6 +256,7 @@ impl ClusterNetwork {
         if !net.belonging.is_confined() {
             net.spawn_certificate_renewal();
         }
+        net.spawn(follow_box_offices(net.membership.clone(), Arc::clone(views)));
         net.spawn_address_sync(Arc::clone(views));
         net.spawn_restart_tracking(Arc::clone(views));
         net.spawn_load_reporter();
@@ -327,13 +332,10 @@ impl ClusterNetwork {
             && self.authenticated_gossip(SHUTDOWN_GOSSIP_KEY).iter().any(|(peer, _value)| *peer == node)
     }
 
-    /// Returns the other live nodes.
+    /// Returns the other live nodes that this one can contact.
     #[must_use]
     pub fn live_peers(&self) -> Vec<NodeId> {
-        let members = self.membership.members();
-        let members = members.borrow();
-        let others = members.values().filter(|member| member.state == Liveness::Alive);
-        others.map(|member| member.id).filter(|node| *node != self.belonging.node()).collect()
+        live_peers(&self.membership, self.belonging.node())
     }
 
     fn spawn_certificate_renewal(&self) {
@@ -588,6 +590,29 @@ async fn record_start_seen(belonging: Arc<ClusterMembership>, membership: Member
     {
         tracing::warn!(%error, "failed to record that peers have seen this start");
     }
+}
+
+/// Tells the membership protocol which nodes the directory lists as box offices. Runs until dropped.
+pub async fn follow_box_offices(membership: Membership, views: Arc<SharedDirectoryView>) {
+    let mut changes = views.subscribe();
+    loop {
+        let view = views.current();
+        membership
+            .add_box_offices(view.members().map(|node| node.id).filter(|node| view.is_box_office(*node)));
+        if changes.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Returns the live peers that node `own` can contact. For a box office, these are only full nodes.
+#[must_use]
+pub fn live_peers(membership: &Membership, own: NodeId) -> Vec<NodeId> {
+    let members = Arc::clone(&membership.members().borrow());
+    reachable_peers(&members, own)
+        .filter(|member| member.state == Liveness::Alive)
+        .map(|member| member.id)
+        .collect()
 }
 
 /// Returns whether the membership protocol considers a peer alive.

@@ -26,6 +26,7 @@ use super::{FeedCounters, FeedOptions, LastSyncTimes};
 use crate::gossip::{Gossip, GossipValues};
 use crate::hash_buckets::is_in_mask;
 use crate::identity::{GroupId, NodeId};
+use crate::membership::reachable_peers;
 use crate::transport::{TrafficKind, Transport};
 
 /// The maximum size of the objects in a broadcast, in bytes. Larger changes are announced without objects,
@@ -303,19 +304,22 @@ impl FeedTask {
         }
     }
 
-    /// Sends a message to `fanout` peers: the next one in node id order (the ring successor), and the rest at
-    /// random. Random choice alone misses about one node in fifty. With the ring, a node is missed only if
-    /// its predecessor was missed too.
+    /// Sends a message to `fanout` full nodes, which forward it, and to as many box offices. The other box offices
+    /// get it from their next comparison with a full node.
     fn fan_out(&mut self, message: &FeedMessage, except: &[NodeId]) {
-        let members = self.gossip.members();
-        let mut peers: Vec<NodeId> = members
-            .values()
-            .filter(|member| {
-                member.state.is_active() && member.id != self.node && !except.contains(&member.id)
-            })
-            .map(|member| member.id)
-            .collect();
         let payload = encode(message);
+        let members = self.gossip.members();
+        for is_box_office in [false, true] {
+            let peers = reachable_peers(&members, self.node)
+                .filter(|member| member.is_box_office == is_box_office && !except.contains(&member.id));
+            self.send_to_some(peers.map(|member| member.id).collect(), &payload);
+        }
+    }
+
+    /// Sends a message to `fanout` of these peers: the next one in node id order (the ring successor), and the rest
+    /// at random. Random choice alone misses about one node in fifty. With the ring, a node is missed only if its
+    /// predecessor was missed too.
+    fn send_to_some(&mut self, mut peers: Vec<NodeId>, payload: &Bytes) {
         for nth in 0..self.options.fanout.min(peers.len()) {
             let chosen = if nth == 0 {
                 peers.iter().position(|peer| *peer > self.node).unwrap_or_default()
@@ -453,13 +457,20 @@ impl FeedTask {
     // Pulls.
 
     fn record_peer_ahead(&mut self, group: GroupId, peer: NodeId, head: FeedVersion) {
-        if peer != self.node && !self.transport.is_confined(peer) && head > self.store.group_head(group).head
-        {
+        if head > self.store.group_head(group).head && self.can_pull_from(peer) {
             let due = Instant::now() + PULL_DELAY;
             let ahead =
                 self.ahead.entry(group).or_insert_with(|| PendingPull { due, peers: BTreeMap::new() });
             ahead.peers.insert(peer, head);
         }
+    }
+
+    fn can_pull_from(&self, peer: NodeId) -> bool {
+        let members = self.gossip.members();
+        let is_box_office = |node: NodeId| members.get(&node).is_some_and(|member| member.is_box_office);
+        peer != self.node
+            && !self.transport.is_confined(peer)
+            && !(is_box_office(self.node) && is_box_office(peer))
     }
 
     fn start_pulls(&mut self, now: Instant) {
@@ -549,10 +560,10 @@ impl FeedTask {
         // Retry publications that could not be stored earlier.
         self.drain_inbox().await;
         let members = self.gossip.members();
-        let peers: Vec<NodeId> = members
-            .values()
-            .filter(|member| member.state.is_active() && member.id != self.node)
+        // Nothing is accepted from a confined box office, and it starts its own comparisons.
+        let peers: Vec<NodeId> = reachable_peers(&members, self.node)
             .map(|member| member.id)
+            .filter(|peer| !self.transport.is_confined(*peer))
             .collect();
         if peers.is_empty() {
             return;

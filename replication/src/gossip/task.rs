@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use super::socket::GossipTransport;
 use super::{GossipCounters, GossipOptions, GossipValues, LocalValues, addresses, exchange_interval};
 use crate::identity::NodeId;
-use crate::membership::Members;
+use crate::membership::{Members, reachable_peers};
 
 /// The number of low bits of a generation that count chitchat restarts since the process started.
 const RESTART_COUNTER_BITS: u32 = 16;
@@ -180,20 +180,18 @@ impl GossipTask {
         }
     }
 
-    /// Starts an exchange with a random active peer, and returns the delay until the next one.
+    /// Starts an exchange with a random reachable peer, and returns the delay until the next one.
     fn start_exchange(&self, chitchat: &ChitchatHandle, random: &mut Xoshiro256PlusPlus) -> Duration {
         let members = Arc::clone(&self.members.borrow());
-        let peers: Vec<NodeId> = members
-            .values()
-            .filter(|member| member.state.is_active() && member.id != self.options.node)
-            .map(|member| member.id)
-            .collect();
+        let peers: Vec<NodeId> =
+            reachable_peers(&members, self.options.node).map(|member| member.id).collect();
         if !peers.is_empty() {
             let peer = peers[random.random_range(0..peers.len())];
             // This fails only if chitchat has exited, which the termination watcher detects.
             let _ = chitchat.gossip(addresses::chosen_peer_address(peer));
         }
-        let pause = exchange_interval(self.options.interval, peers.len());
+        let active = members.values().filter(|member| member.state.is_active()).count();
+        let pause = exchange_interval(self.options.interval, active.saturating_sub(1));
         // Add jitter so that nodes that started together do not stay synchronized.
         pause.mul_f64(random.random_range(0.9..1.1))
     }

@@ -43,8 +43,8 @@ impl MemberIdentity {
         Self { incarnation: self.incarnation + 1, is_leaving: true, ..self.clone() }
     }
 
-    pub(super) fn to_member(&self, state: Liveness) -> Member {
-        Member { id: self.node, address: self.address, state, incarnation: self.incarnation }
+    pub(super) fn to_member(&self, state: Liveness, is_box_office: bool) -> Member {
+        Member { id: self.node, address: self.address, state, incarnation: self.incarnation, is_box_office }
     }
 }
 

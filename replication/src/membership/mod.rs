@@ -18,6 +18,9 @@
 //! spread, while slow links keep their longer timeouts. A live node refutes a suspicion and is not declared
 //! down because of it.
 //!
+//! [Box offices](Membership::add_box_offices) cannot reach each other, so they and the full nodes monitor each other
+//! with direct pings. See `box_offices`.
+//!
 //! A live node that was declared down, for example while partitioned or paused, rejoins automatically with a
 //! new incarnation. The caller must supply a higher incarnation on every start, from a counter on disk.
 //!
@@ -29,15 +32,17 @@
 //! counted, like packet loss. All randomness comes from the seed, and all time from tokio's clock.
 
 mod anti_entropy;
+mod box_offices;
 mod identity;
 mod neighbors;
+mod runtime;
 mod settings;
 mod task;
 #[cfg(test)]
 mod tests;
 mod timers;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -72,6 +77,16 @@ pub struct Member {
     pub state: Liveness,
     /// Increases whenever the node starts or rejoins.
     pub incarnation: u64,
+    /// Whether the member connects only to full nodes, and may accept no connections.
+    pub is_box_office: bool,
+}
+
+/// Returns the active members that node `own` can contact. For a box office, these are only full nodes.
+pub fn reachable_peers(members: &Members, own: NodeId) -> impl Iterator<Item = &Member> {
+    let is_box_office = members.get(&own).is_some_and(|member| member.is_box_office);
+    members.values().filter(move |member| {
+        member.id != own && member.state.is_active() && !(is_box_office && member.is_box_office)
+    })
 }
 
 /// The failure detector's view of a member.
@@ -137,6 +152,7 @@ pub struct Membership {
     node: NodeId,
     inputs: mpsc::Sender<TaskInput>,
     members: watch::Receiver<Arc<Members>>,
+    box_offices: watch::Sender<BTreeSet<NodeId>>,
     counts: Arc<MembershipCounters>,
     tolerates_stalls: Arc<AtomicBool>,
     _task: Arc<AbortOnDropHandle<()>>,
@@ -157,7 +173,7 @@ impl Membership {
         let identity = MemberIdentity::initial(node, &options);
         let (inputs, receiver) = mpsc::channel(INPUT_QUEUE_CAPACITY);
         let counts = Arc::<MembershipCounters>::default();
-        let own = BTreeMap::from([(node, identity.to_member(Liveness::Alive))]);
+        let own = BTreeMap::from([(node, identity.to_member(Liveness::Alive, false))]);
         let (sender, members) = watch::channel(Arc::new(own));
         switch.on_datagram(TrafficKind::Membership, {
             let (inputs, counts) = (inputs.clone(), Arc::clone(&counts));
@@ -169,8 +185,9 @@ impl Membership {
         });
         let task = MembershipTask::new(transport, identity, &options, sender, Arc::clone(&counts));
         let tolerates_stalls = Arc::clone(&task.tolerates_stalls);
-        let task = AbortOnDropHandle::new(tokio::spawn(task.run(receiver)));
-        Self { node, inputs, members, counts, tolerates_stalls, _task: Arc::new(task) }
+        let box_offices = watch::Sender::new(BTreeSet::new());
+        let task = AbortOnDropHandle::new(tokio::spawn(task.run(receiver, box_offices.subscribe())));
+        Self { node, inputs, members, box_offices, counts, tolerates_stalls, _task: Arc::new(task) }
     }
 
     /// Joins the cluster through these seed nodes, replacing the previous seeds. Retries until one responds,
@@ -181,6 +198,15 @@ impl Membership {
         if self.inputs.try_send(TaskInput::Announce { seeds }).is_err() {
             self.counts.dropped.fetch_add(1, Ordering::Relaxed);
         }
+    }
+
+    /// Marks these nodes, which may include this one, as box offices. A node never stops being one.
+    pub fn add_box_offices(&self, nodes: impl IntoIterator<Item = NodeId>) {
+        self.box_offices.send_if_modified(|known| {
+            let count = known.len();
+            known.extend(nodes);
+            known.len() > count
+        });
     }
 
     /// Changes [`MembershipOptions::wan`]. The member list stays as it is.

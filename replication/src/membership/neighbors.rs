@@ -14,11 +14,11 @@ use crate::identity::NodeId;
 /// The maximum number of nearby peers that a node monitors.
 pub const NEIGHBORS_MAX: usize = 3;
 /// The maximum round-trip time of a neighbor.
-const ROUND_TRIP_MAX: Duration = Duration::from_millis(60);
+pub(super) const ROUND_TRIP_MAX: Duration = Duration::from_millis(60);
 /// The interval between pings to a neighbor.
 pub(super) const PING_INTERVAL: Duration = Duration::from_millis(200);
 /// The silence after which a neighbor is suspected.
-const SILENCE_TIMEOUT: Duration = Duration::from_millis(800);
+pub(super) const SILENCE_TIMEOUT: Duration = Duration::from_millis(800);
 
 /// The monitored peers, with the time of the last message from each.
 #[derive(Default)]

@@ -1,40 +1,31 @@
 //! The task that owns foca.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use bytes::{BufMut, Bytes, BytesMut};
-use foca::{Codec, Foca, Identity as _, NoCustomBroadcast, Notification, PostcardCodec, State, Timer};
+use bytes::Bytes;
+use foca::{Codec, Foca, NoCustomBroadcast, PostcardCodec, State, Timer};
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::{RngExt, SeedableRng};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep_until};
 
 use super::anti_entropy;
+use super::box_offices::DirectPings;
 use super::identity::MemberIdentity;
 use super::neighbors::{NeighborMonitor, PING_INTERVAL};
+use super::runtime::{
+    FOCA_MESSAGE_TAG, FocaRuntime, MEMBERS_MESSAGE_TAG, PING_MESSAGE_TAG, PONG_MESSAGE_TAG, PROTOCOL_VERSION,
+    SUMMARY_MESSAGE_TAG,
+};
 use super::settings::{HEADER_BYTES, foca_config, suspicion_timeout};
 use super::timers::TimerQueue;
 use super::{Liveness, Members, MembershipCounters, MembershipOptions};
 use crate::identity::NodeId;
-use crate::transport::{TrafficKind, Transport};
-
-/// The wire format version.
-const PROTOCOL_VERSION: u8 = 1;
-/// Message type: a foca packet.
-const FOCA_MESSAGE_TAG: u8 = 0;
-/// Message type: a ping to a neighbor.
-const PING_MESSAGE_TAG: u8 = 1;
-/// Message type: the reply to a ping.
-const PONG_MESSAGE_TAG: u8 = 2;
-
-/// Message type: a summary of the sender's member list.
-const SUMMARY_MESSAGE_TAG: u8 = 3;
-/// Message type: the members that differ from a summary.
-const MEMBERS_MESSAGE_TAG: u8 = 4;
+use crate::transport::Transport;
 
 /// How long member list changes are batched before they are published.
 const PUBLISH_DELAY: Duration = Duration::from_millis(50);
@@ -66,81 +57,26 @@ pub(super) enum TaskInput {
 
 type SwimProtocol = Foca<MemberIdentity, PostcardCodec, Xoshiro256PlusPlus, NoCustomBroadcast>;
 
-/// The foca runtime: transport, timers and notifications.
-struct FocaRuntime {
-    transport: Arc<dyn Transport>,
-    timers: TimerQueue,
-    /// The socket address of each peer's highest known incarnation.
-    addresses: BTreeMap<NodeId, (u64, SocketAddr)>,
-    counts: Arc<MembershipCounters>,
-    has_news: bool,
-}
-
-impl FocaRuntime {
-    fn update_address(&mut self, peer: &MemberIdentity) {
-        let known = self.addresses.get(&peer.node);
-        let is_news = known.is_none_or(|(incarnation, address)| {
-            peer.incarnation >= *incarnation && peer.address != *address
-        });
-        // A peer that started without a route announces a wildcard until it notices its new IP address.
-        if is_news && !peer.address.ip().is_unspecified() {
-            self.transport.set_address(peer.node, peer.address);
-        }
-        if known.is_none_or(|(incarnation, _address)| peer.incarnation >= *incarnation) {
-            self.addresses.insert(peer.node, (peer.incarnation, peer.address));
-        }
-    }
-
-    fn send(&self, to: NodeId, what: u8, data: &[u8]) {
-        let mut payload = BytesMut::with_capacity(HEADER_BYTES + data.len());
-        payload.put_u8(PROTOCOL_VERSION);
-        payload.put_u8(what);
-        payload.put_slice(data);
-        self.transport.send_datagram(to, TrafficKind::Membership, payload.freeze());
-    }
-}
-
-impl foca::Runtime<MemberIdentity> for FocaRuntime {
-    fn notify(&mut self, notification: Notification<'_, MemberIdentity>) {
-        self.has_news = true;
-        if let Notification::Rejoin(identity) = notification {
-            self.counts.rejoined.fetch_add(1, Ordering::Relaxed);
-            tracing::info!(
-                incarnation = identity.incarnation,
-                "this node rejoined the cluster after being declared down"
-            );
-        }
-    }
-
-    fn send_to(&mut self, to: MemberIdentity, data: &[u8]) {
-        self.update_address(&to);
-        self.send(to.node, FOCA_MESSAGE_TAG, data);
-    }
-
-    fn submit_after(&mut self, timer: Timer<MemberIdentity>, after: Duration) {
-        self.timers.add(Instant::now() + after, timer);
-    }
-}
-
 pub(super) struct MembershipTask {
-    foca: SwimProtocol,
-    outside: FocaRuntime,
-    wan: bool,
+    pub(super) foca: SwimProtocol,
+    pub(super) outside: FocaRuntime,
+    pub(super) wan: bool,
     pub(super) tolerates_stalls: Arc<AtomicBool>,
     /// Picks the peer to compare member lists with.
     random: Xoshiro256PlusPlus,
-    seeds: Vec<(NodeId, SocketAddr)>,
+    pub(super) seeds: Vec<(NodeId, SocketAddr)>,
     neighbours: NeighborMonitor,
+    pub(super) direct: DirectPings,
     members: watch::Sender<Arc<Members>>,
     /// When pending member list changes will be published.
     tell_at: Option<Instant>,
     /// The cluster size that foca is configured for.
-    set_for: usize,
+    pub(super) set_for: usize,
     /// Suspected members, with the deadline at which each is declared down unless it refutes the suspicion.
     /// foca only sets timers for suspicions that result from its own probes.
     suspicions: Vec<(Instant, foca::Member<MemberIdentity>)>,
     /// The number of ping rounds so far.
-    pings: u64,
+    pub(super) pings: u64,
     /// A checksum of the set of suspected members.
     suspects: u64,
     /// Whether foca has handled an input since `suspects` was computed. Most wakeups are for neighbor pings,
@@ -160,21 +96,15 @@ impl MembershipTask {
     ) -> Self {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(options.seed ^ identity.node.0.rotate_left(32));
         let foca_random = Xoshiro256PlusPlus::seed_from_u64(random.random());
-        let outside = FocaRuntime {
-            transport,
-            timers: TimerQueue::default(),
-            addresses: BTreeMap::new(),
-            counts,
-            has_news: false,
-        };
         Self {
             foca: Foca::new(identity, foca_config(options.wan, 1), foca_random, PostcardCodec),
-            outside,
+            outside: FocaRuntime::new(transport, counts),
             wan: options.wan,
             tolerates_stalls: Arc::default(),
             random,
             seeds: Vec::new(),
             neighbours: NeighborMonitor::default(),
+            direct: DirectPings::default(),
             members,
             tell_at: None,
             set_for: 1,
@@ -186,7 +116,11 @@ impl MembershipTask {
         }
     }
 
-    pub(super) async fn run(mut self, mut inputs: mpsc::Receiver<TaskInput>) {
+    pub(super) async fn run(
+        mut self,
+        mut inputs: mpsc::Receiver<TaskInput>,
+        mut box_offices: watch::Receiver<BTreeSet<NodeId>>,
+    ) {
         let start = Instant::now();
         let mut announce_at = start;
         let mut compare_at = start + REPUBLISH_INTERVAL;
@@ -199,6 +133,10 @@ impl MembershipTask {
             }
             tokio::select! {
                 biased;
+                Ok(()) = box_offices.changed() => {
+                    self.outside.box_offices.clone_from(&box_offices.borrow_and_update());
+                    self.republish();
+                }
                 input = inputs.recv() => match input {
                     Some(TaskInput::Datagram { from, payload }) => self.receive(from, &payload),
                     Some(TaskInput::Announce { seeds }) => {
@@ -233,7 +171,13 @@ impl MembershipTask {
             }
             if ping_at <= now {
                 ping_at = now + PING_INTERVAL;
-                self.probe_neighbors(now);
+                self.pings += 1;
+                if self.is_box_office() {
+                    self.ping_full_nodes(now);
+                } else {
+                    self.probe_neighbors(now);
+                    self.ping_box_offices(now);
+                }
             }
             if compare_at <= now {
                 compare_at = now + REPUBLISH_INTERVAL;
@@ -250,6 +194,15 @@ impl MembershipTask {
         }
     }
 
+    pub(super) fn is_box_office(&self) -> bool {
+        self.outside.is_box_office(self.foca.identity().node)
+    }
+
+    /// Returns the peers that foca considers alive or suspects.
+    pub(super) fn active_members(&self) -> impl Iterator<Item = NodeId> {
+        self.foca.iter_members().map(|member| member.id().node)
+    }
+
     /// Postpones all deadlines by a stall, and by the time to read the responses that arrived during it.
     fn discount_stall(&mut self, lateness: Duration) {
         if lateness < STALL_MIN || !self.tolerates_stalls.load(Ordering::Relaxed) {
@@ -264,6 +217,7 @@ impl MembershipTask {
             .map_or(lateness, |due| resume_at.saturating_duration_since(due));
         self.outside.timers.postpone(delay);
         self.neighbours.mark_all_seen(Instant::now());
+        self.direct.discount_stall(lateness + PING_INTERVAL);
         for (down_at, _suspect) in &mut self.suspicions {
             *down_at = resume_at.max(*down_at + lateness);
         }
@@ -276,6 +230,10 @@ impl MembershipTask {
     }
 
     fn fire_timer(&mut self, timer: Timer<MemberIdentity>) {
+        // All other timers make foca probe, judge or contact random members.
+        if self.is_box_office() && !matches!(timer, Timer::RemoveDown(_)) {
+            return;
+        }
         if let Timer::ChangeSuspectToDown { member_id, incarnation, .. } = &timer {
             // foca 2.0 notifies a member that it is down even if it refuted the suspicion in time, which
             // makes it rejoin under a new identity needlessly. Deliver this timer only if the suspicion is
@@ -307,6 +265,7 @@ impl MembershipTask {
     }
 
     fn receive(&mut self, from: NodeId, payload: &Bytes) {
+        self.record_contact(from);
         match payload.split_first_chunk::<HEADER_BYTES>() {
             Some(([PROTOCOL_VERSION, FOCA_MESSAGE_TAG], packet)) => self.receive_packet(from, packet),
             Some(([PROTOCOL_VERSION, PING_MESSAGE_TAG], [])) => {
@@ -341,9 +300,10 @@ impl MembershipTask {
         }
     }
 
-    /// Sends a summary of the member list to a random peer. Returns `false` if there are no peers.
+    /// Sends a summary of the member list to a random full node. Returns `false` if there is none.
     fn send_summary(&mut self) -> bool {
-        let peers: Vec<NodeId> = self.foca.iter_members().map(|member| member.id().node).collect();
+        let peers: Vec<NodeId> =
+            self.active_members().filter(|peer| !self.outside.is_box_office(*peer)).collect();
         if peers.is_empty() {
             return false;
         }
@@ -398,7 +358,7 @@ impl MembershipTask {
 
     /// Announces this node to the seeds if it has no peers. Of many seeds, each attempt uses a random range.
     fn announce(&mut self) {
-        if self.foca.num_members() > 0 {
+        if self.foca.num_members() > 0 || self.is_box_office() {
             return;
         }
         let mut seeds = self.seeds.clone();
@@ -408,9 +368,14 @@ impl MembershipTask {
             seeds.truncate(CONTACTS_MAX);
         }
         for (node, address) in seeds {
-            let result = self.foca.announce(MemberIdentity::from_address(node, address), &mut self.outside);
-            self.log_error(result);
+            self.announce_to(MemberIdentity::from_address(node, address));
         }
+    }
+
+    /// Tells a peer that this node is alive. The peer responds with some of its members.
+    pub(super) fn announce_to(&mut self, peer: MemberIdentity) {
+        let result = self.foca.announce(peer, &mut self.outside);
+        self.log_error(result);
     }
 
     /// Announces this node to one seed that it has neither met nor learned about since it started. Otherwise,
@@ -420,12 +385,11 @@ impl MembershipTask {
         let met: BTreeSet<NodeId> =
             self.foca.iter_membership_state().map(|member| member.id().node).collect();
         let unmet: Vec<_> = self.seeds.iter().filter(|(node, _address)| !met.contains(node)).collect();
-        if met.is_empty() || unmet.is_empty() {
+        if met.is_empty() || unmet.is_empty() || self.is_box_office() {
             return;
         }
         let (node, address) = *unmet[self.random.random_range(0..unmet.len())];
-        let result = self.foca.announce(MemberIdentity::from_address(node, address), &mut self.outside);
-        self.log_error(result);
+        self.announce_to(MemberIdentity::from_address(node, address));
     }
 
     fn probe_neighbors(&mut self, now: Instant) {
@@ -433,28 +397,27 @@ impl MembershipTask {
             self.mark_suspect(now, silent);
         }
         self.expire_suspicions(now);
-        self.pings += 1;
         if self.pings.is_multiple_of(NEIGHBOR_RESELECT_ROUNDS) {
             self.select_neighbors(now);
         }
         for peer in self.neighbours.monitored_peers() {
-            self.outside.send(peer, PING_MESSAGE_TAG, &[]);
+            self.outside.ping(peer);
         }
     }
 
     fn select_neighbors(&mut self, now: Instant) {
-        let transport = &self.outside.transport;
         let alive = self.foca.iter_members().filter(|member| member.state() == State::Alive);
         let mut peers: Vec<_> = alive.map(|member| member.id().node).collect();
+        peers.retain(|peer| !self.outside.is_box_office(*peer));
         peers.sort_unstable();
         self.neighbours.select_nearest(
             now,
             self.foca.identity().node,
-            peers.into_iter().map(|peer| (peer, transport.round_trip(peer))),
+            peers.into_iter().map(|peer| (peer, self.outside.round_trip(peer))),
         );
     }
 
-    fn mark_suspect(&mut self, now: Instant, peer: NodeId) {
+    pub(super) fn mark_suspect(&mut self, now: Instant, peer: NodeId) {
         let member = self.foca.iter_members().find(|member| member.id().node == peer);
         if let Some(member) = member.filter(|member| member.state() == State::Alive) {
             let suspect = foca::Member::new(member.id().clone(), member.incarnation(), State::Suspect);
@@ -483,14 +446,15 @@ impl MembershipTask {
     /// A large cluster gives the refutation one round to spread, so that not every node connects to the suspect.
     /// The node whose probe failed does not wait, because its timeout can be shorter than two rounds.
     fn notify_suspects(&mut self, now: Instant) {
+        if self.is_box_office() {
+            return;
+        }
         let suspects = self.foca.iter_members().filter(|member| member.state() == State::Suspect);
         for suspect in suspects.cloned().collect::<Vec<_>>() {
             let is_known = self.suspicions.iter().any(|(_at, known)| *known == suspect);
             let is_own = self.outside.timers.has_suspicion_of(suspect.id());
             if is_known || is_own || self.foca.num_members() <= CONTACTS_MAX {
-                for datagram in anti_entropy::encode_members(std::iter::once(&suspect), u64::MAX) {
-                    self.outside.send(suspect.id().node, MEMBERS_MESSAGE_TAG, &datagram);
-                }
+                self.outside.send_member(suspect.id().node, &suspect);
             }
             if !is_known {
                 self.suspicions.push((now + suspicion_timeout(self.wan, self.set_for), suspect));
@@ -530,6 +494,12 @@ impl MembershipTask {
         }
     }
 
+    /// Publishes the member list soon, even if foca's list is unchanged.
+    pub(super) fn republish(&mut self) {
+        self.published.clear();
+        self.outside.has_news = true;
+    }
+
     fn publish_members(&mut self) {
         self.tell_at = None;
         // Comparing the lists is much cheaper than building the map.
@@ -547,13 +517,15 @@ impl MembershipTask {
                 State::Down if identity.is_leaving => Liveness::Left,
                 State::Down => Liveness::Down,
             };
+            let state = self.own_verdict(identity.node, state);
             if state.is_active() {
                 self.outside.update_address(identity);
             }
-            members.push((identity.node, identity.to_member(state)));
+            members
+                .push((identity.node, identity.to_member(state, self.outside.is_box_office(identity.node))));
         }
         let mut members: Members = members.into_iter().collect();
-        members.insert(own.id().addr(), own.id().to_member(Liveness::Alive));
+        members.insert(own.id().node, own.id().to_member(Liveness::Alive, self.is_box_office()));
         let is_news = self.members.send_if_modified(|told| {
             let is_changed = **told != members;
             if is_changed {
@@ -568,6 +540,13 @@ impl MembershipTask {
 
     fn leave(&mut self) {
         let leaving = self.foca.identity().to_leaving();
+        if self.is_box_office() {
+            let left = foca::Member::down(leaving);
+            for peer in self.active_members().filter(|peer| !self.outside.is_box_office(*peer)) {
+                self.outside.send_member(peer, &left);
+            }
+            return;
+        }
         let result = self.foca.change_identity(leaving, &mut self.outside);
         self.log_error(result);
         let result = self.foca.leave_cluster(&mut self.outside);
@@ -577,11 +556,4 @@ impl MembershipTask {
             self.log_error(result);
         }
     }
-}
-
-/// Encodes a member list datagram that contains one member.
-#[cfg(test)]
-pub(super) fn members_datagram(member: &foca::Member<MemberIdentity>) -> Bytes {
-    let list = anti_entropy::encode_members(std::iter::once(member), u64::MAX).remove(0);
-    [&[PROTOCOL_VERSION, MEMBERS_MESSAGE_TAG][..], &list].concat().into()
 }

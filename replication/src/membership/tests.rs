@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use foca::State;
 
-use super::task::members_datagram;
+use super::runtime::FocaRuntime;
 use super::*;
 use crate::transport::MemoryNetwork;
 
@@ -37,7 +37,7 @@ async fn member_suspected_by_a_third_party_is_notified_and_refutes() {
     let options = MembershipOptions { address: node_address(2), incarnation: 1, seed: 7, wan: false };
     let suspect = foca::Member::new(MemberIdentity::initial(NodeId(2), &options), 0, State::Suspect);
     let third = network.join(NodeId(3), Dispatcher::new());
-    third.send_datagram(NodeId(1), TrafficKind::Membership, members_datagram(&suspect));
+    FocaRuntime::new(third, Arc::default()).send_member(NodeId(1), &suspect);
     wait_for_liveness(&mut members, Liveness::Suspect).await;
     wait_for_liveness(&mut members, Liveness::Alive).await;
     assert_eq!(second.metrics().rejoined, 0, "node 2 should never have been declared down");

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "tests panic on failure")]
 
+mod box_offices;
 mod cluster;
 mod compaction;
 mod corruption;

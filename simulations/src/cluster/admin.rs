@@ -38,8 +38,8 @@ pub struct StatusBoard(Arc<StatusBoardState>);
 
 #[derive(Default)]
 struct StatusBoardState {
-    /// New nodes to start.
-    starts: Mutex<Vec<NodeId>>,
+    /// New nodes to start, with the kind of their own group.
+    starts: Mutex<Vec<(NodeId, GroupKind)>>,
     /// Nodes to shut down permanently.
     removals: Mutex<Vec<NodeId>>,
     /// Whether the directory has its first node.
@@ -55,7 +55,7 @@ struct StatusBoardState {
 impl StatusBoard {
     /// Takes the list of nodes to start.
     #[must_use]
-    pub fn take_starts(&self) -> Vec<NodeId> {
+    pub fn take_starts(&self) -> Vec<(NodeId, GroupKind)> {
         std::mem::take(&mut *self.0.starts.lock())
     }
 
@@ -263,18 +263,20 @@ impl AdminClient {
 
     pub(super) async fn join_node(&mut self, group: GroupKind) -> Option<()> {
         let issue = |hash, expires_ms| Command::IssueToken { hash, expires_ms };
-        self.join_with(issue, |token, facts| Command::Join { token, facts, group }).await
+        self.join_with(group, issue, |token, facts| Command::Join { token, facts, group }).await
     }
 
     /// Adds a box office that the directory lists as confined. The simulated network does not filter its requests.
     pub(super) async fn join_confined_office(&mut self) -> Option<()> {
         let keys = OfficeKeys { identity: [1; 32], ticket: [2; 32], salt: [3; 32] };
         let issue = |hash, expires_ms| Command::IssueOfficeToken { hash, expires_ms };
-        self.join_with(issue, |token, facts| Command::JoinOffice { token, facts, keys }).await
+        self.join_with(GroupKind::Solo, issue, |token, facts| Command::JoinOffice { token, facts, keys })
+            .await
     }
 
     async fn join_with(
         &mut self,
+        kind: GroupKind,
         issue: fn(TokenHash, u64) -> Command,
         join: impl FnOnce(TokenHash, NodeDescription) -> Command,
     ) -> Option<()> {
@@ -287,7 +289,7 @@ impl AdminClient {
         match self.send_directory_command(join(hash, newcomer)).await? {
             Ok(Outcome::Joined(node)) => {
                 note!(self.visitor.public.trace, "operator: {} joins", node_name(node));
-                self.board.0.starts.lock().push(node);
+                self.board.0.starts.lock().push((node, kind));
                 Some(())
             }
             other => {

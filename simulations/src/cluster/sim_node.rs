@@ -15,7 +15,7 @@ use marquee_node::accounts::Revocations;
 use marquee_node::catalog::CatalogCache;
 use marquee_node::cluster::context::NodeContext;
 use marquee_node::cluster::leader_client::LeaderClient;
-use marquee_node::cluster::net::{PeerLiveness, is_peer_alive};
+use marquee_node::cluster::net::{PeerLiveness, follow_box_offices, is_peer_alive, live_peers};
 use marquee_node::cluster::public_cache::PublicCache;
 use marquee_node::cluster::rpc_server;
 use marquee_node::cluster::shard_moves::run_shard_move_worker;
@@ -389,6 +389,9 @@ impl NodeStartup {
         let membership = Membership::start(Arc::clone(&transport), &switch, options);
         let peers: Vec<_> = settings.peers.iter().map(|peer| (*peer, node_address(*peer))).collect();
         membership.announce(&peers);
+        if settings.has_offices {
+            tokio::spawn(follow_box_offices(membership.clone(), Arc::clone(&views)));
+        }
         tokio::spawn(persist_peer_starts(self.disks.belonging.clone(), memory.peer_starts().watch()));
         tokio::spawn(mark_known_on_contact(node, self.disks.belonging.clone(), membership.clone()));
         let options = GossipOptions {
@@ -449,7 +452,7 @@ impl NodeStartup {
             tokio::spawn(timekeeper::run_clock_sync_with_levels(
                 keeper,
                 transport,
-                move || others.live_peers(),
+                move || live_peers(&others.membership, node),
                 move |peer| levels::announced_by_node(&announced, peer),
             ));
         }
@@ -568,14 +571,6 @@ impl GroupManager {
             .map_err(|error| error.to_string())?;
         self.context.replace_settings(settings, extended);
         Ok(())
-    }
-
-    /// Returns the other nodes that are alive.
-    fn live_peers(&self) -> Vec<NodeId> {
-        let members = self.membership.members();
-        let members = members.borrow();
-        let others = members.values().filter(|member| member.state == Liveness::Alive);
-        others.map(|member| member.id).filter(|node| *node != self.settings.node).collect()
     }
 
     /// Opens a group's replica and starts its workers.

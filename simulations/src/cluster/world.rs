@@ -644,7 +644,10 @@ impl World {
     }
 
     fn apply_node_changes(&mut self) {
-        for node in self.board.take_starts() {
+        for (node, kind) in self.board.take_starts() {
+            if kind == GroupKind::Solo {
+                self.network.put_behind_router(node);
+            }
             self.add_node(node);
         }
         for node in self.board.take_removals() {

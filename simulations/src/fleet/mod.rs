@@ -129,7 +129,7 @@ impl Fleet {
     }
 
     async fn init_cluster(&mut self) -> anyhow::Result<()> {
-        let file = settings::write(&self.ground, &self.folder, 1, "")?;
+        let file = settings::write(&self.ground, &self.folder, 1, false, "")?;
         self.run(1, &["cluster", "init", "--name", "fleet", "--config", &file], "").await?;
         for (email, role) in [(OPERATOR_EMAIL, "operator"), (ORGANIZER_EMAIL, "organizer")] {
             let make =
@@ -153,7 +153,7 @@ impl Fleet {
 
     /// Joins a member with a token created from `form`.
     async fn join_with_token(&mut self, member: u8, form: &Value) -> anyhow::Result<()> {
-        let file = settings::write(&self.ground, &self.folder, member, "")?;
+        let file = settings::write(&self.ground, &self.folder, member, form["box_office"] == true, "")?;
         let mut operator = self.sign_in(1, OPERATOR_EMAIL).await?;
         let made: Value = operator.create("/v1/cluster/tokens", form).await?;
         let token = made["token"].as_str().context("the response has no join token")?;
@@ -169,7 +169,7 @@ impl Fleet {
     /// # Errors
     /// Fails if the file cannot be written.
     pub fn write_selling_settings(&self, member: u8, selling: &str) -> anyhow::Result<()> {
-        settings::write(&self.ground, &self.folder, member, selling)?;
+        settings::write(&self.ground, &self.folder, member, false, selling)?;
         Ok(())
     }
 

@@ -41,14 +41,17 @@ pub(super) fn write(
     ground: &FleetNetwork,
     folder: &Path,
     member: u8,
+    is_box_office: bool,
     selling: &str,
 ) -> anyhow::Result<String> {
     let (http, monitor, quic) =
         (http_address(ground, member), monitor_address(ground, member), quic_address(ground, member));
     let data = member_data_dir(folder, member).display().to_string();
+    // As behind a venue's router, no peer can connect to a box office: nothing listens on the UDP port of its HTTP address.
+    let advertised = if is_box_office { http } else { quic };
     let mut text = format!(
         "[node]\nname = \"node-{member}\"\nzone = \"zone-{member}\"\n\n[http]\nlisten = \"{http}\"\nmonitor = \"{monitor}\"\n\n\
-         [network]\nlisten = \"{quic}\"\n\n[storage]\ndata_dir = {data:?}\n\n[logging]\nfilter = \"info\"\n\n\
+         [network]\nlisten = \"{quic}\"\nadvertise = \"{advertised}\"\n\n[storage]\ndata_dir = {data:?}\n\n[logging]\nfilter = \"info\"\n\n\
          [limits]\nloopback_exempt = true\n"
     );
     // Raise the rate limits, because all buyers come from one IP address.

@@ -80,6 +80,7 @@ scripts! {
     office_members_keep_their_creators_through_a_move: "member-creators",
     a_canceled_move_leaves_the_venue_at_its_box_office: "pending-cancellation",
     a_box_office_opens_and_closes_although_its_link_fails_at_every_step: "box-office-switches",
+    thirty_box_offices_behind_routers_stay_up: "thirty-box-offices",
     buyers_reach_every_commerce_outcome: "commerce" => crate::commerce::OUTCOMES,
     repeated_imports_create_nothing_twice: "imports" => ["refunded imports", "undone imports"],
     purchases_keep_their_money_through_the_upgrade_to_transactions: "conversion" =>

@@ -142,7 +142,8 @@ async function startServer() {
 
 function addBoxOffice() {
   const { token } = JSON.parse(cluster("token", "--box-office", "--json"));
-  run(marquee, "join", "127.0.0.1:7400", "--token", token, ...nodeOptions("box-office", BOX_OFFICE_IP, STAFF_URL));
+  // As behind a venue's router, the server cannot connect to it: nothing listens on the advertised port.
+  run(marquee, "join", "127.0.0.1:7400", "--token", token, "--advertise", `${BOX_OFFICE_IP}:7401`, ...nodeOptions("box-office", BOX_OFFICE_IP, STAFF_URL));
   configure("box-office");
   const boxOffice = start("box-office", marquee, "serve", "--config", "box-office.toml");
   console.log(cluster("assign", "Playhouse", "--to", "box-office", "--staff-url", STAFF_URL));

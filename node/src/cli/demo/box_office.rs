@@ -35,12 +35,13 @@ pub(super) fn choose_http_address(cluster: SocketAddr) -> Result<SocketAddr, Cli
     Ok(ReservedPort::find_at(cluster.ip())?.keep())
 }
 
-/// Lets `/demo` cut this node's link. Does nothing unless this process is the box office of a demo.
-pub(in crate::cli) fn follow_outages(net: &ClusterNetwork) {
+/// Puts this node behind a simulated router, whose link `/demo` can cut. Does nothing unless this process is the box office of a demo.
+pub(in crate::cli) fn simulate_router(net: &ClusterNetwork) {
     let Some(file) = marquee_pages::demo::outage_file().filter(|_file| net.belonging.is_confined()) else {
         return;
     };
     let transport = Arc::clone(&net.quic);
+    transport.simulate_router();
     net.spawn(async move {
         loop {
             transport.simulate_outage(file.exists());

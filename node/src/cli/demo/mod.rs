@@ -32,7 +32,7 @@ use marquee_state::accounts::{self, Password, Role};
 use serde::Serialize;
 use tokio::net::TcpListener;
 
-pub(super) use self::box_office::follow_outages;
+pub(super) use self::box_office::simulate_router;
 use self::edge::EdgeUrl;
 pub(super) use self::setup::SetupStep;
 pub(super) use self::three_nodes::enable_tour;

@@ -7,6 +7,7 @@ use tokio::sync::watch;
 
 use super::super::error::TransportError;
 use super::IDLE_TIMEOUT;
+use super::routers::Passage;
 use super::{MemoryNetwork, NodeClock, Topology};
 use crate::identity::{NodeId, NodeStart};
 
@@ -187,6 +188,9 @@ enum Reachability {
 
 fn check_reachability(links: &mut Topology, from: NodeInstance, to: NodeId, now: Duration) -> Reachability {
     if links.cut.contains(&(from.node, to)) || links.cut.contains(&(to, from.node)) {
+        return Reachability::Silence;
+    }
+    if links.pass_routers(from, to, now) == Passage::Blocked {
         return Reachability::Silence;
     }
     if !links.nodes.contains_key(&to) {

@@ -8,6 +8,7 @@
 //!   streams. Cutting one direction is enough, because nothing is acknowledged any longer.
 //! * A node that [leaves](MemoryNetwork::leave) is silent too, until another with the same id joins. The new
 //!   node does not know the old connections, and resets them.
+//! * A node [behind a router](MemoryNetwork::put_behind_router) accepts no connections.
 //! * The frames of a stream stay in order. Datagrams do not.
 //! * Nodes that [announce](MemoryNetwork::join_with_starts) their restart counter are checked against their
 //!   peers' [`PeerStarts`]. An outdated node is rejected and notified. Two nodes with the same id cannot be
@@ -19,6 +20,7 @@
 mod conditions;
 mod connection;
 mod delivery;
+mod routers;
 mod start_check;
 mod stream;
 
@@ -38,6 +40,7 @@ use tokio::time::Instant;
 pub use self::conditions::{LinkConditions, NetworkConditions};
 use self::connection::{Connection, NodeInstance};
 use self::delivery::{DeliveryQueue, InFlightItem};
+use self::routers::{Passage, Routers};
 use self::start_check::StartCheckState;
 use super::dispatcher::Dispatcher;
 use super::duplex::DuplexStream;
@@ -68,6 +71,7 @@ struct Topology {
     joined: u64,
     /// The blocked links, as (sender, receiver).
     cut: BTreeSet<(NodeId, NodeId)>,
+    routers: Routers,
     connections: BTreeMap<(NodeId, NodeId), Arc<Connection>>,
     weather: Option<NetworkConditions>,
 }
@@ -131,6 +135,7 @@ impl MemoryNetwork {
             nodes: BTreeMap::new(),
             joined: 0,
             cut: BTreeSet::new(),
+            routers: Routers::default(),
             connections: BTreeMap::new(),
             weather,
         };
@@ -204,6 +209,12 @@ impl MemoryNetwork {
     pub fn restore_link(&self, from: NodeId, to: NodeId) {
         self.0.links.lock().cut.remove(&(from, to));
         self.notify_changed();
+    }
+
+    /// Makes a node unreachable for every peer that it has not contacted itself, as a NAT or a firewall does. Two such
+    /// nodes cannot reach each other.
+    pub fn put_behind_router(&self, node: NodeId) {
+        self.0.links.lock().routers.nodes.insert(node);
     }
 
     /// Unblocks all links.
@@ -307,6 +318,11 @@ impl Transport for MemoryTransport {
             let mut links = self.network.0.links.lock();
             if !links.is_present(from) || links.cut.contains(&(from.node, to)) {
                 return;
+            }
+            match links.pass_routers(from, to, now) {
+                Passage::Blocked => return,
+                Passage::Opened => self.network.notify_changed(),
+                Passage::Open => {}
             }
             links.weather.as_mut().map(|weather| weather.datagram_arrival_times(from.node, to, bytes, now))
         };

@@ -2,6 +2,7 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use futures_util::FutureExt;
@@ -30,6 +31,10 @@ const ANONYMOUS_NODE: NodeId = NodeId(0);
 /// Accepts connections until the endpoint is closed.
 pub(super) async fn accept_connections(inner: Arc<TransportState>) {
     while let Some(incoming) = inner.endpoint.accept().await {
+        if inner.is_behind_router.load(Ordering::Relaxed) {
+            incoming.ignore();
+            continue;
+        }
         let from = incoming.remote_address();
         if inner.endpoint.open_connections() >= inner.options.connections_max {
             inner.record_rejection(RejectionReason::Connections, &from);

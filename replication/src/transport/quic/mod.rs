@@ -153,6 +153,7 @@ impl QuicTransport {
             edges: parking_lot::Mutex::new(None),
             tasks: TaskTracker::new(),
             is_closed: AtomicBool::new(false),
+            is_behind_router: AtomicBool::new(false),
             starts: Arc::new(starts),
             barred: watch::Sender::new(None),
             confined: parking_lot::RwLock::default(),
@@ -180,6 +181,11 @@ impl QuicTransport {
     /// directions.
     pub fn simulate_outage(&self, is_offline: bool) {
         self.is_offline.store(is_offline, Ordering::Relaxed);
+    }
+
+    /// Simulates a router in front of this node, by ignoring all connection attempts from now on.
+    pub fn simulate_router(&self) {
+        self.inner.is_behind_router.store(true, Ordering::Relaxed);
     }
 
     /// Sets the socket addresses of a peer's host name. Connection attempts try them in turn, and then the one from

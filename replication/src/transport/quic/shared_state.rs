@@ -42,6 +42,7 @@ pub(super) struct TransportState {
     pub(super) edges: parking_lot::Mutex<Option<mpsc::Sender<EdgeConnection>>>,
     pub(super) tasks: TaskTracker,
     pub(super) is_closed: AtomicBool,
+    pub(super) is_behind_router: AtomicBool,
     pub(super) starts: Arc<PeerStarts>,
     pub(super) barred: watch::Sender<Option<BanNotice>>,
     /// The peers whose certificates mark them as confined (nodes with restricted trust).

@@ -15,6 +15,7 @@
 //! | `allotment_crashes` | Crashes targeted at each step of an allotment |
 //! | `scripts` | Fixed sequences instead of random staff and faults |
 //! | `switches` | The script that opens and closes an assigned box office |
+//! | `chain` | The script with thirty box offices |
 //! | `records` | The record of responses to staff |
 //! | `cleanup` | The operator's cleanup: recalls and conflict verdicts |
 //! | `audit` | Checks of the recorded responses against the ledgers |
@@ -22,6 +23,7 @@
 mod after_sales;
 mod allotment_crashes;
 mod audit;
+pub(super) mod chain;
 mod cleanup;
 pub(super) mod plan;
 mod records;

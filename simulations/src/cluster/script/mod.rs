@@ -89,6 +89,7 @@ impl Script {
         "member-creators": office::scripts::enroll_during_move => [],
         "pending-cancellation": office::scripts::cancel_move_from_offline_office => [],
         "box-office-switches": office::switches::cut_at_every_step => [],
+        "thirty-box-offices": office::chain::keep_chain_connected => [],
         "commerce": commerce::reach_every_outcome => [],
         "imports": commerce::import_orders => [],
         "conversion": commerce::convert_purchases => [],
