@@ -27,3 +27,11 @@ export function announcer(element) {
 export function nextTask() {
   return new Promise((resolve) => setTimeout(resolve));
 }
+
+/**
+ * Safari deletes a tab's stored data after a week without a visit, but not that of a Home Screen app, which has its own.
+ * @returns {boolean} whether the page runs in such a tab
+ */
+export function isSafariTab() {
+  return "standalone" in navigator && navigator.standalone === false;
+}

@@ -64,6 +64,29 @@ async function scannerAt(t, venue, gate, { maySearch = false, ...options } = {})
 const said = (page) => page.evaluate(() => window.answerText);
 const withBadSignature = (code) => code.slice(0, 140) + (code[140] === "A" ? "B" : "A") + code.slice(141);
 
+test("the door and the till can be installed, and Safari keeps a setup code for the installed app", async (t) => {
+  const { code } = (await (await newVenue()).enrol("North")).setup;
+  const phone = await newPhone(t, browser, node);
+  const { context, page } = phone;
+  await context.addInitScript(() => (navigator.standalone = sessionStorage.isInstalled === "true"));
+  const protocol = await context.newCDPSession(page);
+  for (const path of ["/till", `/door#${code}`]) {
+    await page.goto(path);
+    await page.getByText("Home Screen").waitFor();
+    const { errors, url, manifest } = await protocol.send("Page.getAppManifest");
+    assert.deepEqual([errors, manifest.display], [[], "kStandalone"]);
+    assert.equal(new URL(manifest.startUrl).pathname, path.slice(0, 5));
+    const [icon] = (await (await page.request.get(url)).json()).icons;
+    assert.equal((await page.request.get(new URL(icon.src, url).href)).headers()["content-type"], "image/png");
+  }
+  assert.equal(await page.locator("[name=code]").inputValue(), code);
+
+  await page.evaluate(() => (sessionStorage.isInstalled = "true"));
+  await page.goto("/till");
+  await page.goto(`/door#${code}`);
+  await phone.is("online");
+});
+
 test("the camera sets a phone up and reads a ticket; a scanner types; a code within two seconds is one scan", async (t) => {
   const venue = await newVenue();
   const { id, codes } = await venue.sell(4, venue.tonight, "<b>Greta</b>");

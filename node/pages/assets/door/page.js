@@ -8,7 +8,7 @@
  * For tests, `line` has `data-state` (`loading`, `online`, `alone`) and `data-unsent`; `answer` has `data-verdict` and `data-alone`.
  */
 
-import { make } from "../elements.js";
+import { isSafariTab, make } from "../elements.js";
 import { learn, t } from "../texts.js";
 import { Clock } from "./clock.js";
 import { Gate } from "./gate.js";
@@ -39,6 +39,11 @@ async function begin() {
   const [store, clock] = [await openStore(), new Clock()];
   const [post] = store.posts.all();
   const setup = new Setup(store, clock);
+  // A setup code works only once, so it must not be used up before the page is on the Home Screen.
+  if (!post && isSafariTab()) {
+    await store.write(() => dropPost(store));
+    return setup.show(main, code);
+  }
   // Anybody can hold a link before a phone: it ends no post unasked.
   if (code && (!post || confirm(t("door-setup-again"))) && (await setup.redeem(code))) return;
   // Signing out also leads to `?office=`, so only `start` selects the venue.

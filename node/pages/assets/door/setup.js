@@ -1,6 +1,6 @@
 /** How a phone gets its post: by a device's set-up code, a clerk's password, or the account that is signed in. */
 
-import { make } from "../elements.js";
+import { isSafariTab, make } from "../elements.js";
 import { known, t, texts } from "../texts.js";
 import { Camera } from "./camera.js";
 import { randomKey } from "./codes.js";
@@ -58,8 +58,11 @@ export class Setup {
     return this.#attempt(() => this.#takePost(office, { isAccount: true }));
   }
 
-  /** @param {HTMLElement} main */
-  show(main) {
+  /**
+   * @param {HTMLElement} main
+   * @param {string} [code] an unused setup code from the link
+   */
+  show(main, code) {
     const query = new URLSearchParams(location.search);
     const [office, ended] = [query.get("office"), query.get("ended")];
     const onCode = oncePerShowing((text) => this.redeem(text));
@@ -68,15 +71,20 @@ export class Setup {
       make("div", { class: "stack-s" }, make("h2", {}, t("door-setup")), make("p", { class: "soft" }, t("door-setup-hint"))),
       new Camera(onCode).element,
       make("div", { class: "door-search" },
-        field(t("door-setup-code"), { name: "code", required: true, autocomplete: "off", autocapitalize: "off", spellcheck: "false" }),
+        field(t("door-setup-code"), { name: "code", value: code, required: true, autocomplete: "off", autocapitalize: "off", spellcheck: "false" }),
         make("button", { class: "button quiet" }, t("door-setup-go"))));
     const ways = [office ? this.#clerk(office) : this.#localOffices(), device];
-    if (ended === "scanner") ways.reverse();
+    if (ended === "scanner" || code) ways.reverse();
     if (document.body.dataset.signedIn === "true") {
       ways.unshift(this.#offices());
     } else {
       ways.push(make("p", {}, make("a", { href: "/sign-in?then=/door" }, t("door-with-account"))));
       if (document.body.dataset.boxOffice === "true") ways.push(make("p", { class: "soft" }, t("door-account-needs-internet")));
+    }
+    if (isSafariTab()) {
+      ways.unshift(make("p", { class: "notice warn", "data-testid": "home-screen" }, t("door-home-screen")));
+      // The installed app starts at this URL.
+      history.replaceState(null, "", office ? `/door?${new URLSearchParams({ office })}` : "/door");
     }
     main.append(make("div", { class: "stack door-setup", "data-testid": "setup" },
       make("div", {}, make("p", { class: "door-brand" }, "Marquee"), make("h1", {}, t("door-title"))),

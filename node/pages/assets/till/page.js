@@ -1,7 +1,7 @@
 /** The way to the counter: which office, who works there, at which till. Each answer is remembered. */
 
 import { Refused } from "../api.js";
-import { make } from "../elements.js";
+import { isSafariTab, make } from "../elements.js";
 import { allPages, datesOf } from "../office/dates.js";
 import { aside, button, entry, explain, faults, field, form, lines, notice, row } from "../office/forms.js";
 import { learn, t } from "../texts.js";
@@ -79,6 +79,7 @@ function signIn(refusal) {
 /** @param {string} title @param {import("../office/forms.js").Child[]} children */
 function show(title, ...children) {
   const card = make("div", { class: "card stack" }, ...children, faults());
-  document.body.replaceChildren(make("main", { class: "slim stack" }, make("p", { class: "eyebrow" }, "Marquee"), make("h1", {}, title), card, languages()));
+  const advice = isSafariTab() ? notice("warn", t("till-home-screen")) : null;
+  document.body.replaceChildren(make("main", { class: "slim stack" }, make("p", { class: "eyebrow" }, "Marquee"), make("h1", {}, title), advice, card, languages()));
   card.querySelector("input, button, a")?.focus();
 }

@@ -373,6 +373,8 @@ fn content_type(name: &str) -> &'static str {
     match name.rsplit_once('.').map(|(_name, extension)| extension) {
         Some("js") => "text/javascript; charset=utf-8",
         Some("svg") => "image/svg+xml",
+        Some("png") => "image/png",
+        Some("webmanifest") => "application/manifest+json",
         _other => "application/octet-stream",
     }
 }

@@ -6,6 +6,7 @@ door-resume = Hier scannen
 
 door-setup = Dieses Telefon einrichten
 door-setup-hint = Scannen Sie den Einrichtungscode des Veranstalters oder fügen Sie ihn ein.
+door-home-screen = Fügen Sie diese Seite zuerst zum Home-Bildschirm hinzu: Tippen Sie auf „Teilen“ und dann auf „Zum Home-Bildschirm“. Öffnen Sie sie dort und scannen Sie den Einrichtungscode oder fügen Sie ihn ein. In Safari selbst werden die Einrichtung und nicht gesendete Scans nach einer Woche ohne Nutzung gelöscht.
 door-setup-code = Einrichtungscode
 door-setup-go = Einrichten
 door-setup-again = Dieses Telefon ist schon eingerichtet. Einrichtung ersetzen?

@@ -21,6 +21,7 @@ till-sign-in-title = Schicht beginnen
 till-sign-in = Anmelden
 till-sign-out = Abmelden
 till-by-account = Stattdessen ein Marquee-Konto verwenden
+till-home-screen = Fügen Sie diese Seite zuerst über „Teilen“ zum Home-Bildschirm oder Dock hinzu und öffnen Sie sie dort. Safari selbst vergisst die Kasse nach einer Woche ohne Nutzung.
 till-waiting = Noch keine Antwort
 till-waiting-words = Die Kasse fragt weiter, auch nach dem Neuladen, und nichts wird doppelt gebucht. Prüfen Sie das Netz und den Kassenrechner.
 till-busy = Die vorige Eingabe läuft noch, daher wurde diese nicht gebucht. Bestätigen Sie sie gleich noch einmal.

@@ -6,6 +6,7 @@ door-resume = Scan here
 
 door-setup = Set up this phone
 door-setup-hint = Scan or paste the setup code from the organizer.
+door-home-screen = First add this page to the Home Screen: tap Share, then Add to Home Screen. Open it from there, and scan or paste the setup code. In Safari itself, the setup and unsent scans are deleted after a week without use.
 door-setup-code = Setup code
 door-setup-go = Set up
 door-setup-again = This phone is already set up. Replace its setup?

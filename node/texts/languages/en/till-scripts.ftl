@@ -23,6 +23,7 @@ till-sign-in-title = Start your shift
 till-sign-in = Sign in
 till-sign-out = Sign out
 till-by-account = Use a Marquee account instead
+till-home-screen = First add this page to the Home Screen or Dock with Share, and open it from there. Safari itself forgets the till after a week without use.
 till-waiting = Waiting for a response
 till-waiting-words = The till keeps retrying, even after a reload, and nothing is recorded twice. Check the network and the box office computer.
 till-busy = The previous transaction is still in progress, so this one was not recorded. Confirm it again in a moment.

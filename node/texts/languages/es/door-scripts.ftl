@@ -6,6 +6,7 @@ door-resume = Escanear aquí
 
 door-setup = Configurar este teléfono
 door-setup-hint = Escanee o pegue el código de configuración del organizador.
+door-home-screen = Añada primero esta página a la pantalla de inicio: toque Compartir y luego Añadir a pantalla de inicio. Ábrala desde allí y escanee o pegue el código de configuración. En Safari, la configuración y los escaneos sin enviar se borran tras una semana sin uso.
 door-setup-code = Código de configuración
 door-setup-go = Configurar
 door-setup-again = Este teléfono ya está configurado. ¿Sustituir su configuración?

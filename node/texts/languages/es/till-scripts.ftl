@@ -21,6 +21,7 @@ till-sign-in-title = Empiece su turno
 till-sign-in = Iniciar sesión
 till-sign-out = Cerrar sesión
 till-by-account = Usar una cuenta de Marquee
+till-home-screen = Añada primero esta página a la pantalla de inicio o al Dock con Compartir, y ábrala desde allí. Safari olvida la caja tras una semana sin uso.
 till-waiting = Aún no hay respuesta
 till-waiting-words = La caja sigue preguntando, también tras recargar, y nada se registra dos veces. Compruebe la red y el equipo de la taquilla.
 till-busy = La operación anterior sigue en curso, así que esta no se ha registrado. Confírmela de nuevo en un momento.
