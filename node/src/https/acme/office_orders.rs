@@ -152,7 +152,7 @@ impl OrderHistory {
             CertificateDer::from_pem_slice(chain.as_bytes()).ok().and_then(|der| parse_validity(&der));
         let lifetime = validity
             .map_or(WAIT_SECONDS_MAX, |validity| validity.end.as_second() - validity.start.as_second());
-        self.renewal_times.push(now + lifetime * 2 / 3);
+        self.renewal_times.push(now + super::renewer::renewal_age(lifetime, true));
         self.issued = Some((csr, chain));
         self.failure = None;
         self.is_ordering = false;
@@ -195,8 +195,8 @@ mod tests {
             history.record_certificate(csr.to_vec(), chain.clone(), 0);
             assert_eq!(history.reply_or_begin(HOST, csr, 0), Some(OrderReply::Issued(chain.clone())));
         }
-        assert_eq!(wait_seconds(history.reply_or_begin(HOST, b"d", 59 * DAY)), Some(86_400));
-        assert_eq!(history.reply_or_begin(HOST, b"d", 60 * DAY), None);
+        assert_eq!(wait_seconds(history.reply_or_begin(HOST, b"d", 29 * DAY)), Some(86_400));
+        assert_eq!(history.reply_or_begin(HOST, b"d", 30 * DAY), None);
     }
 
     #[test]

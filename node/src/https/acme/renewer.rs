@@ -403,7 +403,8 @@ impl<'a> Renewer<'a> {
 
     fn is_expiring(&self) -> bool {
         let validity = self.certificate.as_ref().and_then(Certificate::validity);
-        validity.is_none_or(|validity| is_in_last_third(&validity, Timestamp::now()))
+        let is_box_office = self.client.app.is_box_office();
+        validity.is_none_or(|validity| is_renewal_due(&validity, is_box_office, Timestamp::now()))
     }
 
     fn expires_at(&self) -> Option<String> {
@@ -411,9 +412,15 @@ impl<'a> Renewer<'a> {
     }
 }
 
-fn is_in_last_third(validity: &Range<Timestamp>, now: Timestamp) -> bool {
-    let (start, end) = (validity.start.as_second(), validity.end.as_second());
-    now.as_second() >= end - (end - start) / 3
+fn is_renewal_due(validity: &Range<Timestamp>, is_box_office: bool, now: Timestamp) -> bool {
+    let start = validity.start.as_second();
+    now.as_second() >= start + renewal_age(validity.end.as_second() - start, is_box_office)
+}
+
+/// Returns the age at which a certificate is renewed, in the unit of `lifetime`. A box office renews early, because
+/// the remaining time is all that it has during an outage.
+pub(super) const fn renewal_age(lifetime: i64, is_box_office: bool) -> i64 {
+    if is_box_office { lifetime / 3 } else { lifetime - lifetime / 3 }
 }
 
 #[cfg(test)]
@@ -421,9 +428,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn renewal_is_due_in_the_last_third_of_the_validity() {
+    fn renewal_is_due_after_two_thirds_of_the_validity_and_at_a_box_office_after_one() {
         let day = |number: i64| Timestamp::from_second(number * 86_400).unwrap();
-        let is_due = |today| is_in_last_third(&(day(100)..day(190)), day(today));
-        assert_eq!([99, 100, 159, 160, 200].map(is_due), [false, false, false, true, true]);
+        let is_due = |is_box_office, today| is_renewal_due(&(day(100)..day(190)), is_box_office, day(today));
+        assert_eq!([99, 159, 160, 200].map(|today| is_due(false, today)), [false, false, true, true]);
+        assert_eq!([99, 129, 130, 200].map(|today| is_due(true, today)), [false, false, true, true]);
     }
 }
