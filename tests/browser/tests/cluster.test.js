@@ -38,6 +38,12 @@ test("the page shows the regions side by side, a cut link, and the failover of t
   await page.locator("#cluster-counters:not(.outdated)").waitFor();
   assert.equal(await counter.isVisible(), true);
 
+  // Selected text pauses the updates, so the page must say that it is out of date.
+  await page.locator(".seen-by").selectText();
+  await page.locator("#cluster-stale").waitFor();
+  await page.evaluate(() => getSelection().removeAllRanges());
+  await page.locator("#cluster-stale").waitFor({ state: "hidden" });
+
   const demo = await context.newPage();
   await demo.goto("/demo");
   await demo.getByRole("button", { name: "Disconnect" }).click();
@@ -46,7 +52,11 @@ test("the page shows the regions side by side, a cut link, and the failover of t
   await office.getByText("Link down").waitFor();
   await office.getByText("Grand Lake Theatre").waitFor();
 
+  // A failure replaces even selected text.
+  await page.locator(".seen-by").selectText();
+  const health = await page.getByTestId("cluster-health").textContent();
   process.kill(node.pid, "SIGKILL");
+  await page.getByTestId("cluster-health").filter({ hasNotText: health }).waitFor();
   await page.locator("[data-node=n1][data-down=true]").waitFor();
   const moved = page.locator("[data-down=false] [data-testid=hosted-group][data-group=g1]");
   await moved.getByText(/Took over \d+ venues from us-east/).waitFor();
