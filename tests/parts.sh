@@ -13,6 +13,7 @@ part_all() {
 part_rust() {
   needs rust npm_packages stripe postfix build || return
   beside when_idle check "Rust tests: computing lane" rust computing "${slow_tests[@]/#/--skip=}"
+  beside when_idle check "ledger tests at feature level 0" first_level_ledger
   check "Rust tests: waiting lane" waiting_rust
   check "e-mail through Postfix" postfix_mail
 }
@@ -163,6 +164,13 @@ rust() {
   while read -r name; do skip "$name"; done < <(sed -n 's/^test \(.*\) \.\.\. ignored,\? *\(.*\)/\1: \2/p' "$log")
   sed -n 's/^test \(.*\) \.\.\. .* <\([0-9]*\)\.[0-9]*s>$/\2 s  \1/p' "$log" >"$reports/slowest Rust tests ($1)"
   return "$status"
+}
+
+# These tests name no feature level, and old logs replay by the rules of the first one.
+first_level_ledger() {
+  LEDGER_LEVEL=0 cargo test --workspace --locked --test ledger -- booking_numbers:: category_renumbering:: gateway_calls:: \
+    gateway_updates:: hall_overlaps:: hold_previews:: idempotency:: limits:: occupancy_rules:: order_recovery:: properties:: \
+    takeover:: tampering:: transcripts:: venue_migration:: --skip=mixed_features::
 }
 
 # The node tests log the API responses that they receive, so that these can be validated against the OpenAPI document.

@@ -339,7 +339,6 @@ mod tests {
 
     async fn open_in_mode(mode: PaymentMode) -> (Replica, Store) {
         let (replica, store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         mode.store(&replica, 0).await.unwrap();
         (replica, store)
     }

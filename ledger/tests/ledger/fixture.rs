@@ -9,8 +9,8 @@ use marquee_ledger::order::Buyer;
 use marquee_ledger::read::Reader;
 use marquee_ledger::terms::{Price, RefundPolicy, Terms};
 use marquee_ledger::{
-    Answer, Command, EventId, ExtendedCommand, ExtendedResult, HallId, Ledger, LedgerEntry, LogPosition,
-    Options, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey,
+    Answer, Command, EventId, ExtendedCommand, ExtendedResult, HallId, Ledger, LedgerEntry, Level,
+    LogPosition, Options, OrderId, Outcome, PerformanceId, Refusal, Request, RequestKey, levels,
 };
 use redb::backends::InMemoryBackend;
 use redb::{Database, Durability, ReadTransaction, ReadableDatabase};
@@ -23,6 +23,14 @@ pub(crate) const PERFORMANCE: PerformanceId = PerformanceId::from_parts(2, VENUE
 pub(crate) const START_MS: u64 = 1_800_000_000_000;
 /// Default start time of a performance: 100 hours after `START_MS`.
 pub(crate) const SHOW_START_MS: u64 = START_MS + 100 * 3_600_000;
+
+pub(crate) const NEWEST_LEVEL: Level = levels::ASSIGNED_VENUES;
+
+/// Returns the feature level of a test that names none. `tests/run` repeats the core tests with `LEDGER_LEVEL=0`, because old logs
+/// replay by the rules of that level.
+pub(crate) fn default_level() -> Level {
+    std::env::var("LEDGER_LEVEL").map_or(NEWEST_LEVEL, |level| Level(level.parse().unwrap()))
+}
 
 /// A ledger, its storage and its clock.
 pub(crate) struct TestLedger {
@@ -39,7 +47,8 @@ pub(crate) struct TestLedger {
     /// See [`LedgerEntry::guard_counter_sales`](marquee_ledger::LedgerEntry::guard_counter_sales).
     pub(crate) guards_counter_sales: bool,
     /// The feature level at which entries are applied.
-    pub(crate) level: marquee_schema::Level,
+    pub(crate) level: Level,
+    pub(crate) applied_level: Level,
     /// `None` makes commits cheaper.
     pub(crate) durability: Durability,
 }
@@ -47,6 +56,10 @@ pub(crate) struct TestLedger {
 impl TestLedger {
     pub(crate) fn new() -> Self {
         Self::with_options(Options::default())
+    }
+
+    pub(crate) fn at_level(level: Level) -> Self {
+        Self { level, ..Self::new() }
     }
 
     pub(crate) fn with_options(options: Options) -> Self {
@@ -64,7 +77,8 @@ impl TestLedger {
             tells_programs,
             writes_to_all,
             guards_counter_sales: true,
-            level: marquee_schema::Level::FIRST,
+            level: default_level(),
+            applied_level: Level::FIRST,
             durability: Durability::Immediate,
         };
         stage.reopen();
@@ -94,6 +108,8 @@ impl TestLedger {
     }
 
     pub(crate) fn with_entry<T>(&mut self, apply: impl FnOnce(&mut LedgerEntry<'_>) -> T) -> T {
+        assert!(self.level >= self.applied_level, "LEVELDROP");
+        self.applied_level = self.level;
         self.index += 1;
         let mut transaction = self.state.begin_write().unwrap();
         transaction.set_durability(self.durability).unwrap();

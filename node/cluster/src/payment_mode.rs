@@ -204,7 +204,7 @@ mod tests {
 
     #[tokio::test]
     async fn group_reports_its_payments_only_once_it_is_upgraded() {
-        let (replica, _store) = Replica::in_memory().await;
+        let (replica, _store) = Replica::in_memory_at_first_level(std::sync::Arc::new(|| 1)).await;
         let read = || HasGatewayPaymentsQuery.read(&replica, &replica.snapshot().unwrap());
         assert!(matches!(read(), Err(Failure::TooNew { .. })));
         replica.raise_feature_level(replica.initial_limits()).await.unwrap();

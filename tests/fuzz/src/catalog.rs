@@ -64,7 +64,6 @@ pub(crate) static CATALOG: LazyLock<Catalog> = LazyLock::new(|| {
 
 async fn import_document() -> (Replica, Store) {
     let (replica, store) = Replica::in_memory_with_clock(Arc::new(|| NOW_MS)).await;
-    replica.raise_feature_level(replica.initial_limits()).await.unwrap();
     let selling = SalesDefaults::default();
     let source = SourceFile { name: "catalog.json".to_owned(), text: DOCUMENT.to_owned() };
     let checked = check(&[source], &selling).unwrap();

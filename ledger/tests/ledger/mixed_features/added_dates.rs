@@ -11,9 +11,9 @@ use marquee_ledger::packages::{AddedDateStatus, PackageAction};
 use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, HoldId, OrderId, Outcome};
 
 use super::coverage::Seeds;
-use super::transactions::NEWEST_LEVEL;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::{Shop, basket, performance, seat_request};
+use crate::fixture::NEWEST_LEVEL;
 use crate::order_lines::sale::cancel;
 use crate::packages::added_dates::{ADDED, ADDED_SHARE};
 use crate::packages::remaining_dates::remaining;

@@ -23,9 +23,9 @@ use super::coverage::Seeds;
 use super::oracle::{Identifier, Invariant};
 use super::performances::locate;
 use super::tills::CardExchange;
-use super::transactions::NEWEST_LEVEL;
 use super::world::{Admission, Incident, Message, Method, Purchase, World};
 use super::{SEARCH_SEQUENCES_MAX, take_steps};
+use crate::fixture::NEWEST_LEVEL;
 use crate::fixture::{PERFORMANCE, TestLedger, VENUE, guest_buyer, secret_for};
 
 pub(super) const BRANCH_SEATS: Range<SeatIndex> = 5..9;

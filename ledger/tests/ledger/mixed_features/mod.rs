@@ -27,6 +27,7 @@
 //! | [`corrections`] | separate sequences that add refunds of lines, payment reversals and settlements at a till |
 //! | [`oracle`] | the invariants |
 //! | [`coverage`] | the choice of seeds that reach rare states |
+//! | [`pinned_hashes`] | the hashes that some sequences must keep at released levels |
 //! | [`transactions`] | the sequences at the newest feature level, and at the latest release's |
 //! | [`upgrade`], [`staff`], [`tills`], [`lost_exchanges`], [`lost_repayments`], [`performances`] | the actions that this level adds |
 //! | [`books`], [`policy`], [`reports`] | its oracle: the sums of the transactions, the seller's rules, and the reports |
@@ -96,6 +97,7 @@ mod oracle;
 mod packages;
 mod performances;
 mod phone_orders;
+mod pinned_hashes;
 mod policy;
 mod prices;
 mod quotes;

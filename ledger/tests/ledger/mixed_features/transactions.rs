@@ -7,8 +7,8 @@ use super::world::World;
 use super::{
     ACTIONS, Action, ORDER_LINE_ACTIONS, RECOVERY_ACTIONS, SEARCH_SEQUENCES_MAX, selected_seeds, take_steps,
 };
+use crate::fixture::NEWEST_LEVEL;
 
-pub(super) const NEWEST_LEVEL: Level = levels::ASSIGNED_VENUES;
 /// Clusters run at this level until their last node is upgraded.
 const RELEASED_LEVEL: Level = Level(21);
 const STEPS: usize = 90;
@@ -114,7 +114,7 @@ pub(super) fn run_sequence_with(seed: u64, further: &[(u32, Action)]) -> World {
     run_sequence_at(seed, final_level(seed), further)
 }
 
-fn run_sequence_at(seed: u64, last_level: Level, further: &[(u32, Action)]) -> World {
+pub(super) fn run_sequence_at(seed: u64, last_level: Level, further: &[(u32, Action)]) -> World {
     let level = match seed % 7 {
         0 => [levels::WAITING_ROOMS, levels::ORGANIZATIONS, levels::ROLLBACK_PAUSES][(seed % 3) as usize],
         1 | 2 => levels::ORDER_LINES,

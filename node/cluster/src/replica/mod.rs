@@ -798,7 +798,7 @@ impl Replica {
 }
 
 impl Replica {
-    /// Opens an in-memory, single-node directory group and its store, for tests.
+    /// Opens an in-memory, single-node directory group at the latest feature level, and its store, for tests.
     ///
     /// # Panics
     /// If the group fails to open.
@@ -811,8 +811,19 @@ impl Replica {
     /// # Panics
     /// If the group fails to open.
     #[allow(clippy::unwrap_used, reason = "test helper that panics on failure")]
-    #[compile_once]
     pub async fn in_memory_with_clock(clock: Clock) -> (Self, Store) {
+        let (replica, store) = Self::in_memory_at_first_level(clock).await;
+        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
+        (replica, store)
+    }
+
+    /// Like [`in_memory_with_clock`](Self::in_memory_with_clock), for tests of what happens before an upgrade ends.
+    ///
+    /// # Panics
+    /// If the group fails to open.
+    #[allow(clippy::unwrap_used, reason = "test helper that panics on failure")]
+    #[compile_once]
+    pub async fn in_memory_at_first_level(clock: Clock) -> (Self, Store) {
         use redb::backends::InMemoryBackend;
 
         let memory = InMemoryBackend::new;

@@ -230,7 +230,6 @@ mod tests {
     #[tokio::test]
     async fn ledger_counters_match_a_scan_of_the_orders() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let hall = HallId::from_parts(1, 1, 1);
         let seat = |label: u32| Seat {
             label: label.to_string(),

@@ -537,7 +537,6 @@ mod tests {
     async fn queued_email_is_sent_retried_or_given_up() {
         let (replica, _store) = Replica::in_memory().await;
         let (catcher, slot) = (MailCatcher::start().await.unwrap(), Arc::<MessageSignal>::default());
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         queue_message(&replica, &sample_message("ann@example.org")).await;
         let sends = run_email_worker(
             replica.clone(),
@@ -619,7 +618,6 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_smtp_outage_marks_the_worker_as_failing() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let drafts = ["ann@example.org", "bob@example.org", "eve@example.org"].map(sample_message);
         for draft in &drafts {
             queue_message(&replica, draft).await;
@@ -665,7 +663,6 @@ mod tests {
     #[tokio::test]
     async fn a_drain_commits_the_send_in_flight_and_starts_no_other() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let catcher = MailCatcher::start().await.unwrap();
         queue_messages(&replica, ["ann@example.org", "bob@example.org"].map(sample_message).into())
             .await
@@ -682,7 +679,6 @@ mod tests {
     #[tokio::test]
     async fn an_overloaded_node_sends_account_emails_and_a_trickle_of_the_backlog() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let catcher = MailCatcher::start().await.unwrap();
         let backlog = (0..30).map(|nth| sample_message(&format!("{nth}@example.org"))).collect();
         queue_messages(&replica, backlog).await.unwrap();
@@ -716,7 +712,6 @@ mod tests {
     #[tokio::test]
     async fn a_result_is_committed_while_the_rest_of_its_batch_is_in_flight() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let catcher = MailCatcher::start().await.unwrap();
         let [ann, eve] = ["ann@example.org", "eve@example.org"].map(sample_message);
         queue_messages(&replica, vec![ann.clone(), eve]).await.unwrap();
@@ -740,7 +735,6 @@ mod tests {
     #[tokio::test]
     async fn a_message_that_causes_a_panic_is_rescheduled_and_the_others_are_sent_once() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let catcher = MailCatcher::start().await.unwrap();
         let [ann, eve] = ["ann@example.org", "eve@example.org"].map(sample_message);
         queue_messages(&replica, vec![ann.clone(), eve.clone()]).await.unwrap();
@@ -765,7 +759,6 @@ mod tests {
     #[tokio::test]
     async fn backlog_for_dead_domain_does_not_delay_ticket_emails() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let about = MessageSubject::Reminder(HeldTickets { order: OrderId(7), given: None });
         let gone = (0..10_000).map(|nth| MessageDraft {
             about: about.clone(),
@@ -802,7 +795,6 @@ mod tests {
     #[tokio::test]
     async fn unsubscribe_applies_to_all_addresses_of_account() {
         let (replica, _store) = Replica::in_memory().await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let cost = PasswordCost { memory: ByteSize::kib(64), iterations: 1, parallelism: 1 };
         let passwords = PasswordHasher::new(&cost, 8).unwrap();
         let account = NewAccount {

@@ -334,7 +334,7 @@ mod tests {
 
     #[tokio::test]
     async fn message_waits_for_the_upgrade_without_blocking_its_shard() {
-        let (replica, _store) = Replica::in_memory().await;
+        let (replica, _store) = Replica::in_memory_at_first_level(Arc::new(|| 1)).await;
         let to: EmailAddress = "gus@example.org".parse().unwrap();
         let notice = OrderNotice::Ticket { ticket: 0, what: TicketNotice::Blocked };
         let draft = MessageDraft {

@@ -364,7 +364,7 @@ impl<G: PaymentGateway + Default> OutboxFixture<G> {
         let now_ms = Arc::new(AtomicU64::new(START_MS));
         let clock = Arc::clone(&now_ms);
         let (replica, store) =
-            Replica::in_memory_with_clock(Arc::new(move || clock.load(Ordering::Relaxed))).await;
+            Replica::in_memory_at_first_level(Arc::new(move || clock.load(Ordering::Relaxed))).await;
         let gateway = Arc::new(G::default());
         let named = Arc::clone(&gateway) as Arc<dyn PaymentGateway>;
         let gateways = Gateways::from([("forgetful".to_owned(), named)]);

@@ -59,7 +59,6 @@ impl ReplicaFixture {
         let clock = Arc::clone(&now_ms);
         let (replica, store) =
             Replica::in_memory_with_clock(Arc::new(move || clock.load(Ordering::Relaxed))).await;
-        replica.raise_feature_level(replica.initial_limits()).await.unwrap();
         let facts = sales_fixture::venue_facts("Fox Theater");
         let CreatedEntity::Venue(venue) =
             create_in_catalog(&replica, Action::CreateVenue { number: None, key: None, facts }).await

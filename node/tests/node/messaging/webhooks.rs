@@ -254,7 +254,6 @@ async fn failing_endpoint_does_not_affect_the_others() {
 #[tokio::test]
 async fn new_leader_resends_an_interrupted_delivery() {
     let (replica, _store) = Replica::in_memory().await;
-    replica.raise_feature_level(replica.initial_limits()).await.unwrap();
     let mut program = MockEndpoint::start(vec![ScriptedResponse::Nothing]).await;
     let webhooks = WebhookEndpoints::for_account(&replica, AccountId::from_parts(1, 5, 1));
     let (id, secret) = (EndpointId(1), Secret([7; 32]));

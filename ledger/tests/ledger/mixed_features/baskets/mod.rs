@@ -19,9 +19,9 @@ use marquee_ledger::order::RefundStatus;
 
 use self::model::{Channel, Model};
 use super::coverage::Seeds;
-use super::transactions::NEWEST_LEVEL;
 use super::{SEARCH_SEQUENCES_MAX, selected_seeds};
 use crate::baskets::{PRICES, performance};
+use crate::fixture::NEWEST_LEVEL;
 
 const STEPS: usize = 60;
 
