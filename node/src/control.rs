@@ -43,6 +43,8 @@ use crate::{backup, node, recovery};
 pub const BACKUP_ROUTE: &str = "/backup";
 /// Path that confirms the system clock.
 pub const CONFIRM_CLOCK_ROUTE: &str = "/clock/confirm";
+/// Path that confirms that a restored node replaces the old cluster.
+pub(crate) const CONFIRM_RESTORE_ROUTE: &str = "/restore/confirm";
 /// Path that returns the node's [`Diagnostics`].
 pub(crate) const DIAGNOSTICS_ROUTE: &str = "/diagnostics";
 /// Path that plans or carries out a [`recovery`].
@@ -107,6 +109,7 @@ pub(crate) fn listen_with_api(app: &App, keeper: &Arc<Timekeeper>, api: Router) 
     let router = Router::new()
         .route(BACKUP_ROUTE, get(back_up))
         .route(CONFIRM_CLOCK_ROUTE, get(confirm_clock))
+        .route(CONFIRM_RESTORE_ROUTE, get(confirm_restore))
         .route(DIAGNOSTICS_ROUTE, get(report_diagnostics))
         .route(RECOVERY_ROUTE, post(recover))
         .route(OPERATOR_TOKEN_ROUTE, get(issue_operator_token))
@@ -125,6 +128,18 @@ async fn confirm_clock(State((app, keeper)): ControlState) -> Response {
         Ok(set) => Json(set).into_response(),
         Err(failure) => (StatusCode::SERVICE_UNAVAILABLE, failure.to_string()).into_response(),
     }
+}
+
+async fn confirm_restore(State((app, _keeper)): ControlState) -> Response {
+    let context = app.replica.context();
+    if context.is_restore_unconfirmed() {
+        if let Err(error) = backup::confirm_restore(&app.settings.storage.data_dir) {
+            return (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response();
+        }
+        context.set_restore_unconfirmed(false);
+        tracing::warn!("an operator confirmed that this restored node replaces the old cluster");
+    }
+    StatusCode::OK.into_response()
 }
 
 async fn report_diagnostics(State((app, keeper)): ControlState) -> Response {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use marquee_cluster::timekeeper::Timekeeper;
 use marquee_config::{ListenAddress, Settings};
@@ -29,6 +30,10 @@ pub(crate) struct Diagnostics {
     pub(crate) live_peers: Vec<u64>,
     /// Whether the node's own or inherited settings turn the payment gateway off.
     pub(crate) has_no_gateway: bool,
+    /// The time of the newest backup on any node, in Unix milliseconds.
+    pub(crate) last_backup_ms: Option<u64>,
+    /// For how long continuous backup has been behind.
+    pub(crate) archive_lag: Duration,
     /// `None` unless the node is a confined box office.
     pub(crate) box_office: Option<BoxOfficeStatus>,
 }
@@ -68,6 +73,8 @@ impl Diagnostics {
             clock_needs_confirmation: keeper.needs_confirmation(),
             live_peers,
             has_no_gateway: app.replica.context().is_gateway_turned_off(),
+            last_backup_ms: app.health().last_backup_ms(),
+            archive_lag: app.archive.lag(),
             box_office: app.is_confined_box_office().then(|| BoxOfficeStatus::collect(app, keeper)),
         }
     }

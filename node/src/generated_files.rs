@@ -36,6 +36,20 @@ impl NodeUser {
         parent_of(path).metadata().is_ok_and(|parent| parent.uid() == self.user)
     }
 
+    /// Whether `directory` exists, and its mode lets this user or its group create files in it.
+    pub(crate) fn can_write(self, directory: &Path) -> bool {
+        directory.metadata().is_ok_and(|found| {
+            let shift = if found.uid() == self.user {
+                6
+            } else if found.gid() == self.group {
+                3
+            } else {
+                0
+            };
+            found.is_dir() && (found.mode() >> shift) & 0o3 == 0o3
+        })
+    }
+
     /// Gives this user everything at or below `path` that belongs to root. Does not follow symbolic links.
     pub(crate) fn take_over(self, path: &Path) -> io::Result<()> {
         Ok(self.take_over_entry(CWD, path.as_os_str())?)

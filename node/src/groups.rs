@@ -474,7 +474,7 @@ fn warn_on_limit_mismatch(replica: &Replica) {
             places_per_hold = group.places_per_hold_max,
             holds_per_buyer = group.holds_per_holder_max,
             "the limits in cluster.selling differ from the cluster's and are ignored: they only apply \
-             when a cluster is created; change them with `marquee cluster set`"
+             when a cluster is created; change them with `marquee cluster set NAME=NUMBER`"
         );
     }
 }

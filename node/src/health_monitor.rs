@@ -9,6 +9,7 @@ mod repair;
 use std::collections::BTreeMap;
 use std::fs;
 use std::ops::Range;
+use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 use jiff::Timestamp;
@@ -34,7 +35,9 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 const SURVEY_INTERVAL: Duration = Duration::from_secs(15);
 /// Buyers give up if their charges wait this long for the gateway.
 const GATEWAY_BACKLOG_MS_MAX: u64 = 30_000;
-const ARCHIVE_LAG_MAX: Duration = Duration::from_secs(30);
+pub(crate) const ARCHIVE_LAG_MAX: Duration = Duration::from_secs(30);
+/// The time after the start within which gossip brings the backups that were taken on other nodes.
+const PEER_BACKUPS_DELAY: Duration = Duration::from_secs(10);
 const CERTIFICATE_WARNING_MS: u64 = 7 * 24 * 3_600_000;
 const MIB: u64 = 1 << 20;
 /// The free space that even a node with a small database needs for its log, search index and images.
@@ -53,6 +56,7 @@ struct HealthMonitor {
     /// The node-wide conditions of the previous round.
     previous: Vec<Condition>,
     groups: BTreeMap<GroupId, GroupSurvey>,
+    is_missing_backup_logged: bool,
 }
 
 /// The results of the last survey of a group that this node leads.
@@ -142,10 +146,22 @@ impl HealthMonitor {
             indexing.map(|(group, _survey)| ExtendedCondition::new(kind, app.now_ms()).with_group(*group));
         app.health().report(kind, indexing.collect());
         coverage::report_gaps(app, &led);
-        let last_backup = last_backup_time(&app.settings.storage.data_dir)
-            .and_then(|time| u64::try_from(time.duration_since(UNIX_EPOCH).ok()?.as_millis()).ok());
-        app.health.publish(app, conditions, last_backup);
+        app.health.publish(app, conditions, last_backup_ms(&app.settings.storage.data_dir));
+        self.log_missing_backup(app);
         result
+    }
+
+    /// Logs a live installation's missing backup after the start, and whenever one becomes overdue.
+    fn log_missing_backup(&mut self, app: &App) {
+        let has_peers = app.net.as_ref().is_some_and(|net| !net.belonging.peers().is_empty());
+        if app.replica.context().has_test_payments() || (has_peers && app.uptime() < PEER_BACKUPS_DELAY) {
+            return;
+        }
+        let finding = app.health().backup_finding(app);
+        if let Some(finding) = finding.as_ref().filter(|_finding| !self.is_missing_backup_logged) {
+            tracing::warn!("{} {}", finding.words, finding.action);
+        }
+        self.is_missing_backup_logged = finding.is_some();
     }
 
     fn node_conditions(&self, app: &App, led: &[Replica]) -> Vec<Condition> {
@@ -231,6 +247,11 @@ impl GroupSurvey {
         self.at = Some(now);
         Ok(())
     }
+}
+
+/// Returns the time of the last complete backup that was taken on this node, in Unix milliseconds.
+pub(crate) fn last_backup_ms(data_dir: &Path) -> Option<u64> {
+    u64::try_from(last_backup_time(data_dir)?.duration_since(UNIX_EPOCH).ok()?.as_millis()).ok()
 }
 
 /// Reports an HTTPS certificate that has expired or soon will. A short-lived one is reported only in the last quarter

@@ -79,7 +79,7 @@ async fn report_differences(app: &App, net: &ClusterNetwork, store: &SettingsSto
                 tracing::warn!(
                     keys,
                     "ignoring edits in the configuration file, because the cluster settings are replicated; \
-                     apply them with `marquee cluster settings set`"
+                     apply them with `marquee cluster settings set KEY=VALUE`"
                 );
             }
             let condition = |keys: &String| {

@@ -250,9 +250,10 @@ def lose_cluster_and_restore(shop: Shop, source: list[object], seasons: list[Sea
         shutil.rmtree(node.data)
     shop.sell_at_till()
     # The file of a node that has joined has no gateway or SMTP settings, so these must be restored too.
-    verify, serve, re_enroll, join, restart_edge, *steps = steps_in(second.run("restore", *source))
+    verify, serve, confirm, re_enroll, join, restart_edge, *steps = steps_in(second.run("restore", *source))
     second.run_printed(command_in(verify, "ledger verify"))
     start_as_printed(second, serve)
+    second.run_printed(command_in(confirm, "restore confirm"))
     shop.require_paused(shop.venues)
     shop.sell_at_till()
     deployment.box_office.stop()

@@ -261,6 +261,7 @@ impl ConfinedSender<'_> {
             | ExtendedQuery::Lookup(_)
             | ExtendedQuery::OperatorEmails(_)
             | ExtendedQuery::VenueActivity(_)
+            | ExtendedQuery::AllottingVenues(_)
             | ExtendedQuery::SalesPauses(_) => false,
         }
     }

@@ -106,6 +106,7 @@ pub struct NodeContext {
     price_rule: RwLock<Option<PriceValidator>>,
     has_test_payments: AtomicBool,
     has_gateway: AtomicBool,
+    is_restore_unconfirmed: Arc<AtomicBool>,
     config_argument: OnceLock<String>,
     secret_files: OnceLock<SecretFiles>,
     settings_store: OnceLock<Arc<SettingsStore>>,
@@ -162,6 +163,7 @@ impl NodeContext {
             price_rule: RwLock::default(),
             has_test_payments: AtomicBool::new(false),
             has_gateway: AtomicBool::new(true),
+            is_restore_unconfirmed: Arc::default(),
             config_argument: OnceLock::new(),
             secret_files: OnceLock::new(),
             settings_store: OnceLock::new(),
@@ -298,6 +300,31 @@ impl NodeContext {
     #[must_use]
     pub fn shop_names(&self) -> ShopNames {
         ShopNames::new(&self.settings(), &self.extended_settings())
+    }
+
+    /// Returns whether this node was restored, and no operator has confirmed that it replaces the old cluster. It may
+    /// then be a rehearsal beside that cluster, so it must change nothing outside itself.
+    #[must_use]
+    pub fn is_restore_unconfirmed(&self) -> bool {
+        self.is_restore_unconfirmed.load(Ordering::Relaxed)
+    }
+
+    /// Returns the flag behind [`Self::is_restore_unconfirmed`], for a client that has no context.
+    #[must_use]
+    pub fn unconfirmed_restore_flag(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.is_restore_unconfirmed)
+    }
+
+    /// Sets [`Self::is_restore_unconfirmed`], and notifies the watchers of the settings.
+    pub fn set_restore_unconfirmed(&self, is_unconfirmed: bool) {
+        self.is_restore_unconfirmed.store(is_unconfirmed, Ordering::Relaxed);
+        self.settings_changes.send_replace(());
+    }
+
+    /// Returns once this node may send messages to the outside, which is at once unless it was restored.
+    pub async fn wait_for_restore_confirmation(&self) {
+        // The sender lives as long as this context.
+        _ = self.watch_settings().wait_for(|()| !self.is_restore_unconfirmed()).await;
     }
 
     /// Returns a receiver that is notified of every later replacement of the settings.

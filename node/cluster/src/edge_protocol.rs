@@ -36,7 +36,7 @@ pub struct EdgeCredential(JoinToken);
 /// Error returned when a text is not an edge credential.
 #[derive(Debug, Clone, Copy, thiserror::Error)]
 #[error(
-    "the edge credential is incomplete or mistyped; create one with `marquee cluster edge-credential create`"
+    "the edge credential is incomplete or mistyped; create one with `marquee cluster edge-credential create NAME`"
 )]
 pub struct InvalidEdgeCredential;
 

@@ -4,6 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use marquee_cluster::payment_mode::PaymentMode;
 use marquee_cluster::replica::Failure;
+use marquee_cluster::settings::SettingsFile;
 use marquee_config::GatewayKind;
 use marquee_http::monitor::last_backup_time;
 use marquee_http::{App, Problem, routes};
@@ -29,6 +30,8 @@ struct SetupStep {
     is_done: bool,
     /// The settings or the command for this step, which are not translated. May be empty.
     code: String,
+    /// The message key and the command of a second instruction.
+    note: Option<(&'static str, String)>,
     /// The URL and label key of the page for this step.
     link: Option<(&'static str, &'static str)>,
 }
@@ -59,6 +62,13 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         )
     };
     let missing = missing_settings(&cluster.seller).join(", ");
+    let legal_note = SettingsFile::exists(&settings.storage.data_dir).then(|| {
+        let config = context.config_argument();
+        (
+            "launch-legal-apply",
+            format!("marquee cluster settings set cluster.seller.pages=DIRECTORY --config {config}"),
+        )
+    });
     let has_chosen_gateway = cluster.payments.gateway == GatewayKind::Stripe || !context.has_gateway();
     let has_backup =
         cluster.archive.location.is_some() || last_backup_time(&settings.storage.data_dir).is_some();
@@ -67,6 +77,7 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         text,
         is_done,
         code: code.to_owned(),
+        note: None,
         link: None,
     };
     let mut steps = vec![
@@ -79,7 +90,10 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
                 "",
             )
         },
-        step("launch-legal", "launch-legal-text", missing.is_empty(), &missing),
+        SetupStep {
+            note: legal_note,
+            ..step("launch-legal", "launch-legal-text", missing.is_empty(), &missing)
+        },
         step("launch-mail", "launch-mail-text", cluster.mail.is_enabled(), "[cluster.mail]"),
         step("launch-gateway", "launch-gateway-text", has_chosen_gateway, "[cluster.payments]"),
         SetupStep {
@@ -97,7 +111,8 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
             ..step("launch-purchase", "launch-purchase-text", has_orders(app)?, "")
         });
     }
-    steps.push(step("launch-backup", "launch-backup-text", has_backup, "marquee backup"));
+    let command = format!("marquee backup --to DIRECTORY --config {}", context.config_argument());
+    steps.push(step("launch-backup", "launch-backup-text", has_backup, &command));
     steps.push(if mode == PaymentMode::Sandbox {
         let command = format!("marquee go-live --config {}", context.config_argument());
         step("launch-live", "launch-live-text", is_live, &command)

@@ -1,5 +1,7 @@
 //! `/operator/site`: the site's name, color, logo and single seller.
 
+use std::collections::BTreeMap;
+
 use askama::Template;
 use axum::response::Response;
 use marquee_http::extract::Query;
@@ -86,12 +88,17 @@ fn build_page(page_context: &PageContext, form: SiteForm) -> Result<SitePage, Pr
     let replica = &page_context.app.replica;
     let catalog = replica.catalog_cache().read();
     let mut sellers = Vec::new();
-    for record in catalog.organizations().all() {
-        let id = record.id.to_string();
+    let venue_names: BTreeMap<_, _> =
+        catalog.venues_all().map(|venue| (venue.stamp.owner, &venue.facts.name)).collect();
+    for seller in catalog.sellers() {
+        let id = seller.to_string();
         let is_selected = id == form.single_seller;
-        if is_selected || catalog.has_storefront(record.id) {
-            let name = if record.profile.name.is_empty() { id.clone() } else { record.profile.name.clone() };
-            sellers.push(SellerOption { id, name, is_selected });
+        if is_selected || catalog.has_storefront(seller) {
+            let own_name = catalog.organizations().get(seller).map(|record| &record.profile.name);
+            let name = own_name
+                .filter(|name| !name.is_empty())
+                .or_else(|| venue_names.get(&seller.owner()).copied());
+            sellers.push(SellerOption { name: name.unwrap_or(&id).clone(), id, is_selected });
         }
     }
     drop(catalog);

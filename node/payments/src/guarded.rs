@@ -4,7 +4,10 @@
 use std::{
     collections::BTreeMap,
     ops::Range,
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -129,6 +132,8 @@ struct SharedLimits {
     turns: Semaphore,
     breaker: Mutex<Breaker>,
     metrics: OnceLock<CallMetrics>,
+    /// See [`GuardedGateway::block_writes_while`].
+    is_read_only: OnceLock<Arc<AtomicBool>>,
 }
 
 /// The failed calls since the gateway last responded.
@@ -158,6 +163,7 @@ impl GuardedGateway {
                 probe_timeout: None,
             })),
             metrics: OnceLock::new(),
+            is_read_only: OnceLock::new(),
         };
         Self { inner, shared: Arc::new(shared) }
     }
@@ -165,6 +171,12 @@ impl GuardedGateway {
     /// Reports the duration and outcome of later calls to `recorder`. Only the first recorder takes effect.
     pub fn register_metrics(&self, recorder: &dyn metrics::Recorder) {
         self.shared.metrics.get_or_init(|| CallMetrics::register(recorder, &Endpoint::LABELS));
+    }
+
+    /// While `is_restore_unconfirmed` is set, every call that would change something fails as during an outage, so that
+    /// its caller retries it later. Only the first flag is used.
+    pub fn block_writes_while(&self, is_restore_unconfirmed: Arc<AtomicBool>) {
+        self.shared.is_read_only.get_or_init(|| is_restore_unconfirmed);
     }
 
     /// Returns the circuit breaker's state, for metrics and operators.
@@ -210,6 +222,16 @@ impl GuardedGateway {
         }
         // Encoding numbers cannot fail.
         serde_json::to_string(&report).unwrap_or_default()
+    }
+
+    /// Like [`Self::call`], for a call that changes something at the gateway.
+    async fn write<T>(&self, endpoint: Endpoint, call: GatewayFuture<'_, T>) -> Result<T, GatewayError> {
+        if self.shared.is_read_only.get().is_some_and(|flag| flag.load(Ordering::Relaxed)) {
+            let reason =
+                "this node was restored, and only reads until an operator runs `marquee restore confirm`";
+            return Err(GatewayError::Unreachable { reason: reason.to_owned() });
+        }
+        self.call(endpoint, call).await
     }
 
     /// Makes the call once the limits and the breaker allow it, and records its outcome.
@@ -262,7 +284,7 @@ impl PaymentGateway for GuardedGateway {
     }
 
     fn charge(&self, request: ChargeRequest) -> GatewayFuture<'_, Intent> {
-        Box::pin(self.call(Endpoint::for_charge(&request), self.inner.charge(request)))
+        Box::pin(self.write(Endpoint::for_charge(&request), self.inner.charge(request)))
     }
 
     fn charge_with_details(
@@ -270,7 +292,7 @@ impl PaymentGateway for GuardedGateway {
         request: ChargeRequest,
         details: PurchaseDetails,
     ) -> GatewayFuture<'_, Intent> {
-        Box::pin(self.call(Endpoint::for_charge(&request), self.inner.charge_with_details(request, details)))
+        Box::pin(self.write(Endpoint::for_charge(&request), self.inner.charge_with_details(request, details)))
     }
 
     fn charge_with_metadata(
@@ -280,7 +302,7 @@ impl PaymentGateway for GuardedGateway {
         metadata: String,
     ) -> GatewayFuture<'_, Intent> {
         let endpoint = Endpoint::for_charge(&request);
-        Box::pin(self.call(endpoint, self.inner.charge_with_metadata(request, details, metadata)))
+        Box::pin(self.write(endpoint, self.inner.charge_with_metadata(request, details, metadata)))
     }
 
     fn poll_schedule(&self, subject: PollSubject) -> Backoff {
@@ -300,11 +322,11 @@ impl PaymentGateway for GuardedGateway {
     }
 
     fn refund(&self, request: RefundRequest) -> GatewayFuture<'_, Refund> {
-        Box::pin(self.call(Endpoint::Refund, self.inner.refund(request)))
+        Box::pin(self.write(Endpoint::Refund, self.inner.refund(request)))
     }
 
     fn refund_with_metadata(&self, request: RefundRequest, metadata: String) -> GatewayFuture<'_, Refund> {
-        Box::pin(self.call(Endpoint::Refund, self.inner.refund_with_metadata(request, metadata)))
+        Box::pin(self.write(Endpoint::Refund, self.inner.refund_with_metadata(request, metadata)))
     }
 
     fn payment_record(&self, intent: IntentId) -> GatewayFuture<'_, PaymentRecord> {
@@ -328,7 +350,7 @@ impl PaymentGateway for GuardedGateway {
     }
 
     fn cancel_intent(&self, intent: IntentId) -> GatewayFuture<'_, Intent> {
-        Box::pin(self.call(Endpoint::CancelIntent, self.inner.cancel_intent(intent)))
+        Box::pin(self.write(Endpoint::CancelIntent, self.inner.cancel_intent(intent)))
     }
 
     fn dispute(&self, dispute: DisputeId) -> GatewayFuture<'_, Dispute> {
@@ -364,7 +386,7 @@ impl PaymentGateway for GuardedGateway {
     }
 
     fn register_domain(&self, domain: String) -> GatewayFuture<'_, DomainStatus> {
-        Box::pin(self.call(Endpoint::Other, self.inner.register_domain(domain)))
+        Box::pin(self.write(Endpoint::Other, self.inner.register_domain(domain)))
     }
 
     fn with_description(&self, description: &str) -> Option<Arc<dyn PaymentGateway>> {
@@ -377,7 +399,7 @@ impl PaymentGateway for GuardedGateway {
     }
 
     fn create_account(&self, request: AccountRequest) -> GatewayFuture<'_, ConnectedAccount> {
-        Box::pin(self.call(Endpoint::Other, self.inner.create_account(request)))
+        Box::pin(self.write(Endpoint::Other, self.inner.create_account(request)))
     }
 
     fn create_account_with(
@@ -385,11 +407,11 @@ impl PaymentGateway for GuardedGateway {
         request: AccountRequest,
         options: AccountOptions,
     ) -> GatewayFuture<'_, ConnectedAccount> {
-        Box::pin(self.call(Endpoint::Other, self.inner.create_account_with(request, options)))
+        Box::pin(self.write(Endpoint::Other, self.inner.create_account_with(request, options)))
     }
 
     fn onboarding_link(&self, request: OnboardingRequest) -> GatewayFuture<'_, String> {
-        Box::pin(self.call(Endpoint::Other, self.inner.onboarding_link(request)))
+        Box::pin(self.write(Endpoint::Other, self.inner.onboarding_link(request)))
     }
 
     fn account(&self, account: String) -> GatewayFuture<'_, ConnectedAccount> {
@@ -401,7 +423,7 @@ impl PaymentGateway for GuardedGateway {
     }
 
     fn probe_charge(&self, amount: Money, is_suspect: bool) -> GatewayFuture<'_, ()> {
-        Box::pin(self.call(Endpoint::Other, self.inner.probe_charge(amount, is_suspect)))
+        Box::pin(self.write(Endpoint::Other, self.inner.probe_charge(amount, is_suspect)))
     }
 
     fn webhook_delivery(

@@ -117,7 +117,7 @@ impl Branding {
 #[must_use]
 pub fn single_seller(replica: &Replica) -> Option<OrganizationId> {
     let seller: OrganizationId = replica.context().extended_settings().single_seller.parse().ok()?;
-    replica.catalog_cache().read().organizations().get(seller).map(|record| record.id)
+    replica.catalog_cache().read().has_seller(seller).then_some(seller)
 }
 
 fn non_empty(text: &str) -> Option<String> {

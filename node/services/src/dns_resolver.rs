@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 
 use hickory_resolver::TokioResolver;
-use hickory_resolver::config::{ConnectionConfig, NameServerConfig, ResolverConfig};
+use hickory_resolver::config::{ConnectionConfig, NameServerConfig, ResolveHosts, ResolverConfig};
 use hickory_resolver::net::runtime::TokioRuntimeProvider;
 use hickory_resolver::proto::rr::{RData, RecordType};
 use marquee_compile_once::compile_once;
@@ -22,6 +22,18 @@ impl DnsResolver {
     /// # Errors
     /// If the system's DNS configuration cannot be read.
     pub fn new(server: Option<SocketAddr>) -> Result<Self, LookupError> {
+        Self::build(server, ResolveHosts::Auto)
+    }
+
+    /// Like [`Self::new`], but ignores `/etc/hosts`, so that it gets the answers that other devices get.
+    ///
+    /// # Errors
+    /// If the system's DNS configuration cannot be read.
+    pub fn without_hosts_file(server: Option<SocketAddr>) -> Result<Self, LookupError> {
+        Self::build(server, ResolveHosts::Never)
+    }
+
+    fn build(server: Option<SocketAddr>, hosts_file: ResolveHosts) -> Result<Self, LookupError> {
         let builder = server.map_or_else(TokioResolver::builder_tokio, |server| {
             let connections = [ConnectionConfig::udp(), ConnectionConfig::tcp()].map(|mut connection| {
                 connection.port = server.port();
@@ -31,7 +43,10 @@ impl DnsResolver {
             let config = ResolverConfig::from_name_servers(vec![server]);
             Ok(TokioResolver::builder_with_config(config, TokioRuntimeProvider::default()))
         });
-        let resolver = builder.and_then(|builder| builder.build());
+        let resolver = builder.and_then(|mut builder| {
+            builder.options_mut().use_hosts_file = hosts_file;
+            builder.build()
+        });
         resolver.map(Self).map_err(|error| LookupError(format!("cannot set up the DNS resolver: {error}")))
     }
 

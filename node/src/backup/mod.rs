@@ -22,6 +22,7 @@
 //! cluster cannot connect to it.
 
 mod archive;
+mod confirmation;
 mod copy;
 mod decisions;
 mod discarded;
@@ -42,8 +43,10 @@ pub use marquee_state::backup::{
 
 pub use self::archive::ArchiveError;
 pub(crate) use self::archive::{
-    ArchiveSource, ArchiveStore, ArchiveSupervisor, RestorePoint, is_archived_here,
+    ArchiveSource, ArchiveStore, ArchiveSupervisor, RestorePoint, is_archived_here, probe_archive,
 };
+pub use self::confirmation::confirm_restore;
+pub(crate) use self::confirmation::is_restore_unconfirmed;
 pub use self::copy::{BackupSource, start_backup};
 pub(crate) use self::decisions::{DecisionList, DecisionReport, RestoredPositions, WithDecisions};
 pub use self::folder::{

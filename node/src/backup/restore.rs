@@ -38,14 +38,15 @@ use super::decisions::{
 use super::discarded::{DiscardedChanges, RestoredState};
 use super::folder::{FolderError, KeyFile, StaleCopy};
 use super::loading::BackupFolders;
-use super::{BackupPreamble, GroupAudits};
+use super::{BackupPreamble, GroupAudits, confirmation};
 
 /// Staging subdirectory in which the files are built before they are moved into place.
 const STAGING_DIR: &str = "restoring";
 /// The restored files and directories, in the order in which they are moved from the staging directory into
 /// place. If a restore is interrupted in between, a starting node finds the log without the state and reports
 /// the mismatch.
-const RESTORED_FILES: [&str; 5] = ["log.redb", "keys", "cluster", images::MASTERS_DIRECTORY, "state.redb"];
+const RESTORED_FILES: [&str; 6] =
+    [confirmation::MARKER_FILE, "log.redb", "keys", "cluster", images::MASTERS_DIRECTORY, "state.redb"];
 
 /// The file that is moved last.
 const LAST_MOVED_FILE: &str = "state.redb";
@@ -192,7 +193,8 @@ pub(crate) struct LoadedGroups {
 }
 
 /// Restores a node's data directory, given in `options`, from one or more backups and their keys. If several
-/// backups contain the same Raft group, the newest copy is used.
+/// backups contain the same Raft group, the newest copy is used. The node changes nothing outside itself until
+/// [`confirm_restore`](super::confirm_restore) is called.
 ///
 /// # Errors
 /// If a backup is corrupt, the groups do not fit together, or the directory already has a node's data. The
@@ -219,7 +221,8 @@ pub(crate) fn restore_from(
     if draft.join(LAST_MOVED_FILE).exists() && !data_dir.join(LAST_MOVED_FILE).exists() {
         remove_restored_files(data_dir);
     }
-    if RESTORED_FILES.iter().any(|part| data_dir.join(part).exists()) {
+    // A marker alone is left over from a rehearsal whose data was deleted.
+    if RESTORED_FILES.iter().any(|part| *part != confirmation::MARKER_FILE && data_dir.join(part).exists()) {
         return Err(RestoreBackupError::Taken(data_dir.clone()));
     }
     let io_error = |path: &Path| {
@@ -234,6 +237,7 @@ pub(crate) fn restore_from(
     let made =
         build_data_dir(source, &StoreOptions { data_dir: draft.clone(), ..options.clone() }, restore_options);
     let placed = made.and_then(|restored| {
+        confirmation::write_marker(&draft).map_err(io_error(&draft))?;
         for part in RESTORED_FILES.iter().filter(|part| draft.join(part).exists()) {
             fs::rename(draft.join(part), data_dir.join(part)).map_err(io_error(&data_dir.join(part)))?;
         }

@@ -1,4 +1,4 @@
-//! `marquee backup`, `marquee backup verify` and `marquee restore`.
+//! `marquee backup` and `marquee backup verify`, and the sources and reports that `marquee restore` shares with them.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -10,26 +10,21 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use marquee_cluster::identity::ClusterMembership;
-use marquee_cluster::settings::SettingsFile;
 use marquee_config::{ExtendedSettings, Settings};
 use marquee_ledger::plural::counted;
-use marquee_state::secret_files::SecretFiles;
 use serde::Serialize;
 
-use super::cluster::ConnectionArgs;
-use super::cluster::printed_commands::{ConnectionOptions, shell_quote};
-use super::cluster::recovery_steps::{FIRST_STEP, REENROLLMENT_STEP, number_steps};
 use super::cluster::table::Table;
 use super::deadline::Deadline;
 use super::{CliError, build_runtime, output};
 use crate::backup::{
     self, ArchiveSource, ArchiveStore, BackupFolders, BackupManifest, BackupWriter, DecisionList,
-    DecisionReport, FolderError, GroupAudits, KeyFile, RestoreOptions, RestorePoint, RestoreSource,
-    RestoreSummary, RestoredPositions, StaleCopy, WithDecisions, read_manifest,
+    DecisionReport, FolderError, GroupAudits, KeyFile, RestorePoint, RestoreSource, RestoreSummary,
+    RestoredPositions, StaleCopy, WithDecisions, read_manifest,
 };
 use crate::control;
 use crate::generated_files::NodeUser;
-use crate::node::{Node, backup_source, store_options};
+use crate::node::{Node, backup_source};
 
 /// Timeout and polling interval when waiting for a node to open its groups.
 const GROUP_OPEN_TIMEOUT: Duration = Duration::from_secs(30);
@@ -131,7 +126,7 @@ pub(super) fn back_up(
 }
 
 /// Reports ledger violations and placement problems. Returns whether there are none.
-fn report_violations(found: &GroupAudits, problems: &[String]) -> bool {
+pub(super) fn report_violations(found: &GroupAudits, problems: &[String]) -> bool {
     for (group, found) in found.iter().filter(|(_, found)| found.violations > 0) {
         let first = found.first_violation.as_deref().unwrap_or_default();
         output::error(&format!(
@@ -146,7 +141,7 @@ fn report_violations(found: &GroupAudits, problems: &[String]) -> bool {
 }
 
 /// Reports outdated and missing groups. Returns whether there are none.
-fn report_coverage(stale: &BTreeMap<String, StaleCopy>, missing: &[String]) -> bool {
+pub(super) fn report_coverage(stale: &BTreeMap<String, StaleCopy>, missing: &[String]) -> bool {
     for (group, StaleCopy { last_entry_at, age_seconds }) in stale {
         let (hours, minutes, seconds) = (age_seconds / 3_600, age_seconds / 60 % 60, age_seconds % 60);
         output::notice(&format!(
@@ -160,7 +155,7 @@ fn report_coverage(stale: &BTreeMap<String, StaleCopy>, missing: &[String]) -> b
     stale.is_empty() && missing.is_empty()
 }
 
-fn print_decisions(report: &DecisionReport) {
+pub(super) fn print_decisions(report: &DecisionReport) {
     if report.decisions.is_empty() {
         return;
     }
@@ -187,7 +182,7 @@ fn print_decisions(report: &DecisionReport) {
     }
 }
 
-fn exit_status(is_consistent: bool, is_complete: bool) -> ExitCode {
+pub(super) fn exit_status(is_consistent: bool, is_complete: bool) -> ExitCode {
     match (is_consistent, is_complete) {
         (false, _) => ExitCode::from(VIOLATIONS_EXIT_CODE),
         (true, false) => ExitCode::from(INCOMPLETE_EXIT_CODE),
@@ -249,20 +244,20 @@ async fn wait_for_groups(node: &Node) -> Result<(), CliError> {
 
 /// The contents of a restored or verified backup.
 #[derive(Serialize)]
-struct RestoredContents {
-    node: String,
-    cluster: Option<String>,
-    orders: u64,
-    tickets_valid: u64,
-    missing: Vec<String>,
-    stale: BTreeMap<String, StaleCopy>,
+pub(super) struct RestoredContents {
+    pub(super) node: String,
+    pub(super) cluster: Option<String>,
+    pub(super) orders: u64,
+    pub(super) tickets_valid: u64,
+    pub(super) missing: Vec<String>,
+    pub(super) stale: BTreeMap<String, StaleCopy>,
     /// The owning group, by venue number.
-    resolved_moves: BTreeMap<u32, String>,
-    problems: Vec<String>,
+    pub(super) resolved_moves: BTreeMap<u32, String>,
+    pub(super) problems: Vec<String>,
 }
 
 impl RestoredContents {
-    fn new(summary: &RestoreSummary) -> Self {
+    pub(super) fn new(summary: &RestoreSummary) -> Self {
         Self {
             node: summary.node.to_string(),
             cluster: summary.cluster.clone(),
@@ -443,115 +438,4 @@ pub(super) fn verify(
         ));
     }
     Ok(exit_status(consistent, complete))
-}
-
-#[derive(Serialize)]
-struct RestoreOutput<'c> {
-    data_dir: String,
-    lost: Vec<String>,
-    #[serde(flatten)]
-    contents: &'c RestoredContents,
-    #[serde(flatten)]
-    decisions: &'c DecisionReport,
-}
-
-pub(super) fn restore(
-    settings: &Settings,
-    extended: &ExtendedSettings,
-    source: SourceArgs,
-    config: Option<&Path>,
-    accept_loss: bool,
-    settings_from_file: bool,
-    json: bool,
-) -> Result<ExitCode, CliError> {
-    let store = store_options(settings)?;
-    let certificate_lifetime = settings.cluster.trust.certificate_lifetime;
-    let tolerance = Tolerance { gaps: accept_loss, unreadable_decisions: true };
-    let (restored, decisions) = source.read_with(settings, extended, tolerance, |source, excluded| {
-        Ok(backup::restore_from(
-            source,
-            &store,
-            RestoreOptions {
-                certificate_lifetime,
-                accept_loss,
-                excluded,
-                report_discarded: Some(output::notice),
-            },
-        )?)
-    })?;
-    if SettingsFile::exists(&store.data_dir) {
-        if settings_from_file {
-            SettingsFile::new(&store.data_dir, &SecretFiles::new(store.key.as_ref()))
-                .start_from_configuration()?;
-        } else {
-            output::notice(
-                "The node will use the restored cluster settings, including the gateway, SMTP servers and archive. \
-                 For a test, restore with --settings-from-file instead.",
-            );
-        }
-    }
-    let contents = RestoredContents::new(&restored);
-    let RestoredContents { node, cluster, orders, tickets_valid, missing, stale, resolved_moves, problems } =
-        &contents;
-    report_coverage(stale, &[]);
-    let status = exit_status(report_violations(&restored.found, problems), true);
-    let data_dir = settings.storage.data_dir.display().to_string();
-    if json {
-        let lost = restored.lost.iter().map(ToString::to_string).collect();
-        output::json(&RestoreOutput { data_dir, lost, contents: &contents, decisions: &decisions });
-        return Ok(status);
-    }
-    print_decisions(&decisions);
-    output::text(&format!(
-        "Restored {node} to {data_dir}: {}, {}.\n",
-        counted(orders, "order", "orders"),
-        counted(tickets_valid, "valid ticket", "valid tickets")
-    ));
-    if let Some(cluster) = cluster {
-        output::text(&format!(
-            "This node starts the cluster {cluster:?} again as its only member. Full nodes of the old cluster cannot \
-             connect to it: stop them, or they will sell the same seats.\n"
-        ));
-    }
-    for (venue, group) in resolved_moves {
-        output::text(&format!("Venue {venue} was moving during the backup, and is now in {group}.\n"));
-    }
-    if !missing.is_empty() {
-        let missing = missing.join(", ");
-        output::text(&format!(
-            "No backup contains {missing}, so the venues there cannot sell. If another node's backup \
-             contains them, restore again from both backups (--from can be repeated). Otherwise, start the \
-             node and run `marquee cluster write-off GROUP`.\n"
-        ));
-    }
-    output::text(&format_restore_steps(config.unwrap_or(Path::new("node.toml")), &restored));
-    Ok(status)
-}
-
-fn format_restore_steps(config: &Path, restored: &RestoreSummary) -> String {
-    let file = shell_quote(&config.display().to_string());
-    let mut steps = vec![
-        format!("Check the data with `marquee ledger verify --config {file}`."),
-        format!("Start the node with its service, or with `marquee serve --config {file}`."),
-    ];
-    let mut note = "";
-    if !restored.lost.is_empty() {
-        steps.push(format!("If a box office has survived, it has all of its sales. {REENROLLMENT_STEP}"));
-        steps.push(
-            "For each other full node, run `marquee cluster token`, and join it with an empty data directory. Once sales \
-             are open, run `marquee cluster rebalance`."
-                .to_owned(),
-        );
-        steps.push(
-            "Restart any edge nodes with a credential from `marquee cluster edge-credential create restored`.".to_owned(),
-        );
-    } else if restored.cluster.is_some() {
-        note = "The backup knows no other node. Any edge node needs a new credential. If a box office joined later, \
-                re-enroll it before step 3, starting with `marquee cluster token --box-office`.\n";
-    }
-    steps.push(FIRST_STEP.trim_end().to_owned());
-    ConnectionOptions::new(&ConnectionArgs::local(config)).complete(&format!(
-        "Sales made after the backup are missing, so online sales are paused. Tills keep working.\n{}{note}",
-        number_steps(&steps)
-    ))
 }

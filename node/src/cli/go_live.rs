@@ -10,7 +10,9 @@ use marquee_ledger::BookingNumber;
 use marquee_replication::{Store, StoreOptions};
 use marquee_state::secret_files::SecretFiles;
 
-use super::{CliError, build_runtime, load_extended_settings, output};
+use super::{CliError, build_runtime, format_error_chain, load_extended_settings, output};
+use crate::backup::probe_archive;
+use crate::generated_files::NodeUser;
 use crate::go_live::{GoLiveError, RemovalPlan, StoppedNode};
 use crate::node::{check_providers, inline_secrets, is_replicated_elsewhere, load_membership, store_options};
 
@@ -30,6 +32,9 @@ pub(super) struct GoLiveArgs {
     /// Delete nothing, because the till, bank transfer, imported and free orders are real.
     #[arg(long, conflicts_with = "delete_orders")]
     keep_sales: bool,
+    /// Go live without continuous backup. Schedule `marquee backup` instead.
+    #[arg(long)]
+    without_archive: bool,
 }
 
 pub(super) fn run(args: &GoLiveArgs) -> Result<ExitCode, CliError> {
@@ -104,6 +109,9 @@ async fn preview_and_confirm(
         ));
     } else if args.delete_orders.is_none() {
         output::text(&preview(&plan));
+        if let Some(obstacle) = find_archive_obstacle(settings, extended, args).await {
+            output::notice(&format!("warning: {obstacle}"));
+        }
         return Ok(mode);
     } else if args.delete_orders != Some(orders) {
         return Err(CliError::new(format!(
@@ -119,9 +127,35 @@ async fn preview_and_confirm(
         )));
     }
     check_providers(settings, extended)?;
+    if mode != PaymentMode::GoingLive
+        && let Some(obstacle) = find_archive_obstacle(settings, extended, args).await
+    {
+        return Err(CliError::new(format!("nothing was changed: {obstacle}")));
+    }
     let next = if args.keep_sales { PaymentMode::Live } else { PaymentMode::GoingLive };
     node.set_mode(next).await?;
     Ok(next)
+}
+
+/// Returns the reason why continuous backup would not protect the first real sales.
+async fn find_archive_obstacle(
+    settings: &Settings,
+    extended: &ExtendedSettings,
+    args: &GoLiveArgs,
+) -> Option<String> {
+    if args.without_archive {
+        return None;
+    }
+    let archive = &settings.cluster.archive;
+    let reason = if archive.location.is_none() {
+        "there is no continuous backup, so one failed disk could lose every sale. Configure [cluster.archive]"
+            .to_owned()
+    } else {
+        let user = NodeUser::of(&settings.storage.data_dir);
+        let error = probe_archive(archive, extended.archive_session_token.as_ref(), user).await.err()?;
+        format!("the archive does not work: {}. Correct [cluster.archive]", format_error_chain(&error))
+    };
+    Some(format!("{reason} in {}, or add --without-archive", args.config.display()))
 }
 
 fn require_sandbox(mode: PaymentMode) -> Result<(), CliError> {

@@ -17,6 +17,7 @@ mod backup;
 mod clock;
 mod cluster;
 mod deadline;
+mod default_config;
 mod demo;
 mod discarded;
 mod doctor;
@@ -37,6 +38,8 @@ mod onsale;
 mod output;
 mod payment_rehearsal;
 mod payments;
+mod prompt;
+mod restore;
 mod search;
 mod seller_export;
 mod serve;
@@ -58,6 +61,7 @@ use marquee_formats::import::Encoding;
 use marquee_outbound::trust;
 use marquee_state::secret_files::SecretFiles;
 
+use self::cluster::printed_commands::ConnectionOptions;
 use crate::generated_files::Handover;
 
 /// A ticketing platform in one binary.
@@ -110,6 +114,8 @@ enum Command {
     /// Without --delete-orders or --keep-sales, prints a preview. Venues, halls, events, price lists and accounts
     /// stay. The command rejects an installation that may have used a live key, and a cluster of several nodes. If it
     /// is interrupted, run it again.
+    ///
+    /// It requires a working archive for continuous backup, and tests that by writing and deleting one object.
     #[command(
         after_help = "Examples:\n  marquee go-live --config node.toml\n  marquee go-live --config node.toml --delete-orders 12"
     )]
@@ -219,30 +225,24 @@ enum Command {
     ///
     /// The restored node runs standalone or starts a new cluster; it never rejoins nodes that have newer
     /// data. To replace a node in a working cluster, remove it and join it again instead.
+    ///
+    /// The node sends no payment, refund, message, webhook or wallet update, and does not write to the archive, until you
+    /// confirm that it replaces the old cluster. On a terminal, the command asks.
     #[command(
-        after_help = "Examples:\n  marquee restore --from /backups/monday --key /root/backup.key --config node.toml\n  marquee restore --until 2027-01-04T09:30:00Z --config node.toml"
+        args_conflicts_with_subcommands = true,
+        subcommand_negates_reqs = true,
+        after_help = "Examples:\n  marquee restore --from /backups/monday --key /root/backup.key --config node.toml\n  marquee restore --until 2027-01-04T09:30:00Z --replace-cluster --config node.toml"
     )]
     Restore {
+        #[command(subcommand)]
+        command: Option<RestoreCommand>,
         #[command(flatten)]
-        source: backup::SourceArgs,
-        /// Restore even if a venue or account shard is not in the group that the directory names, or if a
-        /// group's archive has a gap at the requested time.
-        #[arg(long)]
-        accept_loss: bool,
-        /// Replace the restored cluster settings with those of --config at the first start. Use it for a test
-        /// restore, which must not reach the real gateway, SMTP servers or archive.
-        #[arg(long)]
-        settings_from_file: bool,
-        #[command(flatten)]
-        folder: DataDirArgs,
-        /// Print the result as JSON.
-        #[arg(long)]
-        json: bool,
+        arguments: restore::RestoreArgs,
     },
     /// Check a node and its machine, and explain how to fix each problem.
     ///
     /// Checks files, permissions, data directory, disk, fsync speed, ports, clock, file limit, certificates,
-    /// peers, payment gateway, SMTP servers and the archive's directory. Run it as the node's user; the node may be
+    /// peers, payment gateway, SMTP servers, the archive's directory, backups and a box office's DNS. Run it as the node's user; the node may be
     /// running or stopped. It changes nothing, sends no e-mail and takes at most ten seconds. Exits with 3 if a check
     /// fails.
     #[command(
@@ -446,6 +446,19 @@ enum AccountCommand {
     },
 }
 
+#[derive(Debug, Subcommand)]
+enum RestoreCommand {
+    /// Confirm that a restored node replaces the old cluster.
+    ///
+    /// The node, which may be running or stopped, then carries out the work that it has held back. Stop the old
+    /// cluster's full nodes first, and never confirm a rehearsal.
+    #[command(after_help = "Example:\n  marquee restore confirm --config node.toml")]
+    Confirm {
+        #[command(flatten)]
+        folder: DataDirArgs,
+    },
+}
+
 /// A node's data directory, given directly or through its configuration file.
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
@@ -584,6 +597,7 @@ fn format_error_chain(error: &dyn std::error::Error) -> String {
 /// Runs the command in `arguments`. The first argument is the executable's name.
 #[must_use]
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+    let arguments = default_config::add(arguments.into_iter().collect());
     let matches = Arguments::command().try_get_matches_from(arguments);
     let parsed = matches.and_then(|matches| Ok((Arguments::from_arg_matches(&matches)?, matches)));
     let (arguments, matches) = match parsed {
@@ -601,7 +615,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     match execute_for_node_user(arguments.command, &matches) {
         Ok(status) => status,
         Err(failed) => {
-            output::error(&failed.words);
+            output::error(&ConnectionOptions::of_command(&matches).complete(&failed.words));
             ExitCode::from(failed.status)
         }
     }
@@ -689,18 +703,10 @@ fn execute(command: Command) -> Result<ExitCode, CliError> {
                 to.ok_or_else(|| CliError::usage("specify the backup directory with --to".to_owned()))?;
             backup::back_up(folder.settings()?, &to, key, json)
         }
-        Command::Restore { source, accept_loss, settings_from_file, folder, json } => {
-            let (settings, extended) = folder.settings_for_new_dir()?;
-            backup::restore(
-                &settings,
-                &extended,
-                source,
-                folder.config.as_deref(),
-                accept_loss,
-                settings_from_file,
-                json,
-            )
+        Command::Restore { command: Some(RestoreCommand::Confirm { folder }), .. } => {
+            restore::confirm(&folder.settings()?)
         }
+        Command::Restore { command: None, arguments } => restore::run(arguments),
         Command::Doctor(arguments) => doctor::run(&arguments),
         Command::Clock(ClockCommand::Confirm { folder, json }) => clock::confirm(folder.settings()?, json),
         Command::Export(command) => export::run(command),

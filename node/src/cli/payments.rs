@@ -266,7 +266,7 @@ fn format_debts(debts: &[UnpaidRefundBody]) -> String {
     let mut text = format!("\nRefunds that are still owed:\n{}", table.render());
     if debts.iter().any(is_failed) {
         text.push_str(
-            "Settle each failed refund with `marquee payments retry`, `mark-paid` or `write-off`.\n",
+            "Settle each failed refund with `marquee payments retry ORDER REFUND --email EMAIL`, or likewise with `mark-paid` or `write-off`.\n",
         );
     }
     text

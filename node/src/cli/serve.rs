@@ -112,7 +112,7 @@ async fn serve(
         net.settings_source.get_or_init(|| source);
     }
     if let Some(net) = node.net() {
-        super::demo::follow_outages(net);
+        super::demo::simulate_router(net);
     }
     let url = public_url(&node.app().settings, address);
     tracing::info!(%address, url, "ready");

@@ -50,6 +50,9 @@ impl ProviderWork {
         mut providers: watch::Receiver<Arc<ProviderClients>>,
         wakers: WorkerWakers,
     ) {
+        if !matches!(self, Self::EmailQueueing) {
+            app.replica.context().wait_for_restore_confirmation().await;
+        }
         loop {
             let current = Arc::clone(&providers.borrow_and_update());
             let running =

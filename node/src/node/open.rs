@@ -58,7 +58,7 @@ use super::workers::{
     follow_leader_hints, gossip_clock_offset, keep_node_registered, remove_lost_nodes, run_supervised,
 };
 use super::{Node, OpenError};
-use crate::backup::serve_group_copies;
+use crate::backup::{is_restore_unconfirmed, serve_group_copies};
 use crate::catalog_worker::run_catalog_compaction;
 use crate::forecast_worker::run_forecast_worker;
 use crate::go_live::{check_start, check_start_without_gateway};
@@ -188,6 +188,7 @@ impl Node {
             NodeContext::new(copy, Arc::clone(&views), revocations, spread, Arc::clone(&home_client));
         context.replace_settings(settings.clone(), extended);
         context.set_secret_files(files);
+        context.set_restore_unconfirmed(is_restore_unconfirmed(&settings.storage.data_dir));
         match &net {
             Some(net) if net.belonging.is_confined() => venue_secrets::open_on_box_office(&context),
             Some(_) => venue_secrets::open_on_full_node(&context, &request_secret),

@@ -124,6 +124,7 @@ pub(super) fn install_providers(
     let settings = context.settings();
     if let Some(gateway) = &clients.guarded_gateway {
         gateway.register_metrics(node.metrics.recorder());
+        gateway.block_writes_while(context.unconfirmed_restore_flag());
     }
     if let Some(mailer) = &clients.mailer {
         mailer.register_metrics(node.metrics.recorder());
@@ -143,7 +144,7 @@ pub(super) fn install_providers(
         if !missing.is_empty() {
             tracing::warn!(
                 missing,
-                "seller details or legal pages are missing or have placeholders; complete cluster.seller and its pages"
+                "seller details or legal pages are missing or have placeholders; `marquee doctor` explains how to change them"
             );
         }
     }

@@ -135,8 +135,11 @@ async fn sell_kill_and_restore(fixture: &ArchiveFixture) -> String {
     fixture.wait_until_archived(3, &["--until", &between]).await;
     node.kill();
 
-    assert_eq!(fixture.count_tickets("latest", &["restore"]).await, Ok(5));
-    assert_eq!(fixture.count_tickets("earlier", &["restore", "--until", &between]).await, Ok(3));
+    assert_eq!(fixture.count_tickets("latest", &["restore", "--replace-cluster"]).await, Ok(5));
+    assert_eq!(
+        fixture.count_tickets("earlier", &["restore", "--replace-cluster", "--until", &between]).await,
+        Ok(3)
+    );
     for time in ["2001-01-01T00:00:00Z", "2999-01-01T00:00:00Z"] {
         fixture.assert_rejected(&["--until", time], "outside the archive").await;
     }
@@ -161,7 +164,7 @@ async fn continue_after_restore(fixture: &ArchiveFixture, between: &str) {
         fs::read_to_string(&log).ok().filter(|log| log.contains("another cluster"))
     })
     .await;
-    assert_eq!(fixture.count_tickets("last", &["restore"]).await, Ok(3));
+    assert_eq!(fixture.count_tickets("last", &["restore", "--replace-cluster"]).await, Ok(3));
 }
 
 /// Returns the sorted paths of the files in all directories named `kind`.
@@ -228,7 +231,12 @@ async fn sales_continue_while_the_archive_is_unreachable_and_the_gap_is_recorded
     fixture.wait_until_positive("marquee_archive_gaps_total").await;
     fixture.wait_until_archived(110, &[]).await;
     fixture.assert_rejected(&["--until", &during], "--accept-loss").await;
-    assert_eq!(fixture.count_tickets("rest", &["restore", "--until", &during, "--accept-loss"]).await, Ok(0));
+    assert_eq!(
+        fixture
+            .count_tickets("rest", &["restore", "--replace-cluster", "--until", &during, "--accept-loss"])
+            .await,
+        Ok(0)
+    );
 }
 
 #[tokio::test]
@@ -245,7 +253,7 @@ async fn expired_snapshots_and_segments_are_deleted() {
     poll_until("the deletion", async || expiring.iter().all(|object| !object.exists()).then_some(())).await;
     fixture.wait_until_archived(2, &[]).await;
     node.kill();
-    assert_eq!(fixture.count_tickets("restored", &["restore"]).await, Ok(2));
+    assert_eq!(fixture.count_tickets("restored", &["restore", "--replace-cluster"]).await, Ok(2));
 }
 
 #[tokio::test]
@@ -278,7 +286,10 @@ async fn people_erased_after_the_restore_point_stay_erased_and_leave_the_files()
     fixture.wait_until_archived(3, &["--until", &before]).await;
     fixture.wait_for_decision(&before, "deleted account").await;
     node.kill();
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &before]).await, Ok(3));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &before]).await,
+        Ok(3)
+    );
 
     let has_text = |node: &str, text: &str| {
         let files =

@@ -30,7 +30,8 @@ async fn get_order_status(guest: &Client, order: &Value) -> u16 {
 
 async fn restore(from: &Path, data: &Path, more: &[&str]) -> (bool, String) {
     let (from, data) = (from.to_str().unwrap(), data.to_str().unwrap());
-    let ran = run(&[&["restore", "--from", from, "--data", data][..], more].concat()).await;
+    let ran =
+        run(&[&["restore", "--replace-cluster", "--from", from, "--data", data][..], more].concat()).await;
     (ran.status.success(), decode_utf8(&ran.stdout) + &decode_utf8(&ran.stderr))
 }
 
@@ -218,7 +219,10 @@ async fn reconciliation_recovers_lost_sales_and_refunds_and_leaves_sales_paused(
 
     (1..=3).for_each(|member| fleet.kill(member).unwrap());
     fs::remove_dir_all(fleet.data_dir(1)).unwrap();
-    fleet.run(1, &["restore", "--from", &copy, "--config", &settings], "").await.unwrap();
+    fleet
+        .run(1, &["restore", "--replace-cluster", "--from", &copy, "--config", &settings], "")
+        .await
+        .unwrap();
     fleet.restart(1).await.unwrap();
     let node = format!("http://{}", fleet.address(1));
     let reconcile = ["payments", "reconcile", "--node", &node, "--config", &settings];
@@ -419,6 +423,10 @@ fn corrupt_pages(state: &Path, pages: std::ops::Range<usize>) {
     fs::write(state, bytes).unwrap();
 }
 
+fn has_corrupt_pages(state: &Path) -> bool {
+    fs::read(state).unwrap().chunks_exact(4096).any(|page| page[100..200] == [0x55; 100])
+}
+
 #[tokio::test]
 async fn standalone_node_repairs_corruption_or_reports_that_it_cannot() {
     let folder = create_temp_dir();
@@ -437,6 +445,8 @@ async fn standalone_node_repairs_corruption_or_reports_that_it_cannot() {
         corrupt_pages(&state, pages);
         fleet.restart(1).await.unwrap();
         purchase(&mut fleet.organizer(1).await.unwrap(), &performance).await;
+        // Only the scrub repairs a page that nothing reads. Until then, the next round could destroy the rest of its parity.
+        fleet_until("the scrub", async || (!has_corrupt_pages(&state)).then_some(())).await.unwrap();
     }
     fleet.stop(1).await.unwrap();
     let verified = fleet.verify(1).unwrap();
@@ -503,7 +513,20 @@ async fn lost_cluster_reports_the_outage_and_is_restored_from_live_backups() {
     fleet.kill(1).unwrap();
     fs::remove_dir_all(fleet.data_dir(1)).unwrap();
     fleet
-        .run(1, &["restore", "--from", &copies[0], "--from", &copies[1], "--config", &settings], "")
+        .run(
+            1,
+            &[
+                "restore",
+                "--replace-cluster",
+                "--from",
+                &copies[0],
+                "--from",
+                &copies[1],
+                "--config",
+                &settings,
+            ],
+            "",
+        )
         .await
         .unwrap();
     fleet.restart(1).await.unwrap();

@@ -215,7 +215,10 @@ async fn box_office_reenrolls_after_a_restore_and_only_clashes_wait_for_the_oper
     fleet.stop(2).await.unwrap();
 
     fs::remove_dir_all(fleet.data_dir(1)).unwrap();
-    fleet.run(1, &["restore", "--from", &backup, "--config", &config], "").await.unwrap();
+    fleet
+        .run(1, &["restore", "--replace-cluster", "--from", &backup, "--config", &config], "")
+        .await
+        .unwrap();
     fleet.restart(1).await.unwrap();
     moved.move_to(&fleet, 1).await;
     let (_status, list) = cluster(&fleet, &["edge-credential", "list"]).await;
@@ -303,7 +306,10 @@ async fn box_offices_bring_the_sales_of_venues_and_branches_that_the_backup_does
     fleet.stop_all().await.unwrap();
 
     fs::remove_dir_all(fleet.data_dir(1)).unwrap();
-    fleet.run(1, &["restore", "--from", &backup, "--config", &config], "").await.unwrap();
+    fleet
+        .run(1, &["restore", "--replace-cluster", "--from", &backup, "--config", &config], "")
+        .await
+        .unwrap();
     fleet.restart(1).await.unwrap();
     let mut operator = fleet.operator(1).await.unwrap();
     let allotments = format!("/v1/performances/{}/allotments", central.performance);

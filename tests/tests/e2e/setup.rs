@@ -1,6 +1,7 @@
 //! Setting up nodes with `marquee init` and `marquee join`, encrypting an existing node, and rotating its key.
 
 mod go_live;
+mod printed_commands;
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
@@ -198,14 +199,16 @@ async fn cluster_settings_survive_file_edits_key_changes_and_a_restore() {
 
     // The procedure for a stolen node replaces the key that encrypts the settings.
     fs::remove_dir_all(&data).unwrap();
-    expect_success(&node.run(&["restore", "--from", backup]).await);
+    expect_success(&node.run(&["restore", "--replace-cluster", "--from", backup]).await);
     fs::remove_file(data.join("keys/requests.key")).unwrap();
     let running = serve(&node.config(), &node.url).await;
     check(&node.wait_for_settings(4).await, ["hold = \"8m\"", "key_file = \"<secret>\""]);
     running.kill();
 
     fs::remove_dir_all(&data).unwrap();
-    expect_success(&node.run(&["restore", "--from", backup, "--settings-from-file"]).await);
+    expect_success(
+        &node.run(&["restore", "--replace-cluster", "--from", backup, "--settings-from-file"]).await,
+    );
     let _running = serve(&node.config(), &node.url).await;
     let shown = node.wait_for_settings(4).await;
     assert!(shown.contains("hold = \"7m\"") && !shown.contains("archive"), "{shown}");

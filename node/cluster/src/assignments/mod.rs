@@ -34,7 +34,7 @@ pub use self::activity::{
 };
 pub use self::local_copy::{AssignmentsQuery, load_stored_copy, run_copy_worker};
 pub use self::opening::run_opening_worker;
-pub use self::requests::{AssignmentError, assign, close, open, suspend, unassign};
+pub use self::requests::{AssignmentError, assign, close, open, suggested_staff_url, suspend, unassign};
 pub use self::status::{BoxOfficeState, BoxOfficeStatus};
 use crate::replica::{Failure, Replica};
 

@@ -32,9 +32,9 @@ pub enum AssignmentError {
     /// Only a box office can be assigned.
     #[error("the node is not a box office")]
     NotBoxOffice,
-    /// Neither this request nor an earlier one has set the staff URL.
-    #[error("the box office has no staff URL yet")]
-    NoStaffUrl,
+    /// Neither this request nor an earlier one has set the staff URL. The value is the [suggested one](suggested_staff_url).
+    #[error("the box office has no staff URL yet; repeat the command with `--staff-url {0}`")]
+    NoStaffUrl(String),
     /// The staff URL belongs to this other node.
     #[error("node {0} already uses this URL")]
     UrlInUse(NodeId),
@@ -90,13 +90,31 @@ pub async fn assign(
             }
             assignments.staff_urls.insert(office, url.to_owned());
         }
-        assignments.staff_url(office).ok_or(AssignmentError::NoStaffUrl)?;
+        assignments
+            .staff_url(office)
+            .ok_or_else(|| AssignmentError::NoStaffUrl(suggested_staff_url(view, office)))?;
         if let Some(venue) = venue {
             add_venue(assignments, view, office, venue)?;
         }
         Ok(None)
     })
     .await
+}
+
+/// Returns the URL that a box office reports as its own, or the placeholder `URL`. An operator pastes the result into a
+/// shell, and a box office is not trusted, so a URL with other characters than those of a host and port is left out.
+#[must_use]
+pub fn suggested_staff_url(view: &DirectoryView, office: NodeId) -> String {
+    let is_plain = |url: &&str| {
+        url.starts_with("http")
+            && url.chars().all(|letter| letter.is_ascii_alphanumeric() || ":/.-".contains(letter))
+    };
+    view.nodes()
+        .get(&office)
+        .map(|node| node.facts.http.as_str())
+        .filter(is_plain)
+        .unwrap_or("URL")
+        .to_owned()
 }
 
 fn add_venue(

@@ -61,7 +61,7 @@ impl fmt::Display for Obstacle {
             }
             Self::NoGroupInRegion(venue) => write!(
                 f,
-                "no active node in its region can take venue {venue}; add one, or use `marquee cluster move`"
+                "no active node in its region can take venue {venue}; add one, or use `marquee cluster move {venue} --to NODE`"
             ),
             Self::NoGroupForShards => f.write_str("no active node can take its account shards"),
         }

@@ -152,6 +152,7 @@ extended_queries! {
     OperatorEmails(super::accounts::OperatorEmailsQuery),
     Assignments(crate::assignments::AssignmentsQuery),
     VenueActivity(crate::assignments::VenueActivityQuery),
+    AllottingVenues(super::allotments::AllottingVenuesQuery),
 }
 
 impl ExtendedQuery {

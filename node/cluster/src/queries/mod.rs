@@ -9,6 +9,7 @@
 pub mod account_details;
 pub mod accounting;
 pub mod accounts;
+pub mod allotments;
 pub mod attendance;
 pub mod audiences;
 pub mod audit;

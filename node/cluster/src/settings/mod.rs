@@ -259,7 +259,7 @@ impl SettingsStore {
         let (stamp, existing) = self.fetch(replica.context(), None).await?;
         if existing.is_some() || self.version() > 0 {
             return Err(SettingsError::Refused(
-                "the settings are already replicated; change them with `marquee cluster settings set`",
+                "the settings are already replicated; change them with `marquee cluster settings set KEY=VALUE`",
             ));
         }
         let mut values = source.shared();

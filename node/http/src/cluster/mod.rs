@@ -16,6 +16,7 @@ pub mod paused_sales;
 pub mod placement_rules;
 pub mod rebalance;
 mod reconciliation;
+mod removal;
 mod self_repair;
 pub mod settings;
 mod shard_moves;
@@ -46,7 +47,8 @@ use marquee_replication::trust::JoinToken;
 use marquee_replication::{GroupId, NodeId};
 use marquee_services::RequestContext;
 pub use marquee_services::cluster::CLOCK_OFFSET_GOSSIP_KEY;
-use marquee_services::cluster::{check_removal, read_status};
+use marquee_services::cluster::read_status;
+use marquee_services::cluster::require_confirmed_restore;
 use marquee_state::accounts::Role;
 use marquee_state::directory::{Command, DirectoryView, ExtendedCommand, NodeStatus};
 use serde::Deserialize;
@@ -92,7 +94,7 @@ pub(crate) fn router(app: &App) -> Routes {
         .api_route(&routes::ON_SALE_PLAN, routes!(onsale_plan::plan_on_sales))
         .api_route(&routes::NODE_DRAIN, routes!(drain_node))
         .api_route(&routes::NODE_REJOIN, routes!(rejoin_node))
-        .api_route(&routes::NODE_REMOVAL, routes!(remove_node))
+        .api_route(&routes::NODE_REMOVAL, routes!(removal::remove_node))
         .api_route(&routes::GROUP_REPLICAS, routes!(set_replicas))
         .api_route(&routes::REBALANCE_PLAN, routes!(rebalance::read_rebalance_plan))
         .api_route(&routes::SELF_REPAIR, routes!(self_repair::read_self_repair))
@@ -129,23 +131,6 @@ struct PlanOnlyQuery {
     /// Return the plan without changing anything.
     #[serde(default)]
     plan: bool,
-}
-
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-struct NodeRemovalQuery {
-    /// Return the plan without changing anything.
-    #[serde(default)]
-    plan: bool,
-    /// Remove the node even if it is running.
-    #[serde(default)]
-    force: bool,
-    /// For a stolen confined box office: remove it even if it is running, and revoke its ticket signing key.
-    #[serde(default)]
-    stolen: bool,
-    /// For a running box office: refuse while its group has venues, branches or pending work.
-    #[serde(default)]
-    only_if_empty: bool,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -236,6 +221,7 @@ async fn issue_join_token(
     Json(form): Json<JoinTokenForm>,
 ) -> Result<axum::Json<JoinTokenBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
+    require_confirmed_restore(app.replica.context())?;
     let usual = app.settings().cluster.trust.token_lifetime;
     let lifetime = form.lifetime_seconds.map_or(usual, Duration::from_secs);
     if lifetime.is_zero() || lifetime > Duration::from_secs(*TOKEN_LIFETIME_SECONDS.end()) {
@@ -338,43 +324,6 @@ async fn rejoin_node(
     office
         .submit_change(&plan, query.plan, &key, command, "operator returned a drained node to service")
         .await
-}
-
-/// Remove a node permanently
-///
-/// For a node that is lost, or that was drained and stopped. Its replicas are rebuilt on other nodes, and its
-/// number is never reused. A box office's group is retired if it has no venues and no unresolved takeover.
-#[utoipa::path(
-    operation_id = "remove_node",
-    post, path = routes::NODE_REMOVAL.path, tag = "cluster",
-    params(("id" = String, Path, description = "The node's number or name"), NodeRemovalQuery),
-    responses((status = 200, description = "The resulting steps and warnings", body = ChangePlanBody)),
-)]
-async fn remove_node(
-    State(app): State<App>,
-    PathName(name): PathName,
-    caller: Caller,
-    key: IdempotencyKey,
-    Query(query): Query<NodeRemovalQuery>,
-) -> Result<axum::Json<ChangePlanBody>, Problem> {
-    let office = OperatorContext::authorize(&app, &caller)?;
-    let node = office.resolve_node(&name)?;
-    if query.stolen {
-        let plan = office.make_plan(|situation| situation.lock_out_office(node))?;
-        let what = "operator removed a stolen box office";
-        return office.submit_change(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
-    }
-    let plan = office.make_plan(|situation| situation.remove(node, query.force))?;
-    check_removal(&app, node).await?;
-    if query.only_if_empty {
-        for group in write_off::solo_groups_of(&office.view, node) {
-            office.check_group_is_empty(group).await?;
-        }
-    }
-    let command = Command::SetStatus { node, status: NodeStatus::Removed };
-    let mut body = office.submit_change(&plan, query.plan, &key, command, "operator removed a node").await?;
-    office.retire_empty_solo_groups(node, &mut body.0).await;
-    Ok(body)
 }
 
 /// Set a group's replicas

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use marquee_cluster::paused_sales;
+use marquee_services::cluster::require_confirmed_restore;
 use marquee_services::discarded::has_discarded_tickets;
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
@@ -96,6 +97,7 @@ pub(super) async fn reopen_venue_sales(
     _harmless_twice: IdempotencyKey,
 ) -> Result<axum::Json<SalesReopeningBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
+    require_confirmed_restore(app.replica.context())?;
     let venue = resolve_venue_number(&app, &name)?;
     let exists = app.replica.catalog_cache().read().venue_by_number(venue).is_some();
     if !exists {
@@ -123,6 +125,7 @@ pub(super) async fn reopen_sales(
     _harmless_twice: IdempotencyKey,
 ) -> Result<axum::Json<SalesReopeningBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
+    require_confirmed_restore(app.replica.context())?;
     check_no_discarded_tickets(&app, None).await?;
     let results = paused_sales::reopen_sales(&app.replica).await;
     tracing::warn!(account = %by.account, ?results, "operator reopened online sales");

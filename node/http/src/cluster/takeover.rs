@@ -172,7 +172,7 @@ impl OperatorContext<'_> {
             "The replica of {group} on {node} ends before venue {venue} arrived at the box office, so no takeover \
              was started. Reconnect the box office, or use a node with a newer replica. Otherwise, restore a \
              backup, or promote the other venues one by one and give this one up with \
-             `marquee cluster write-off {group}`."
+             `marquee cluster write-off {group} --accept-loss`."
         )))
     }
 

@@ -82,7 +82,7 @@ fn unavailable_reason(app: &App) -> Option<String> {
         return Some("the clock is far ahead of the last log entry: see `marquee clock confirm`".to_owned());
     }
     if app.geo.all_nodes().iter().any(|node| node.node == own && !node.healthy) {
-        return Some("the node is drained: see `marquee cluster rejoin`".to_owned());
+        return Some("the node is drained: see `marquee cluster status`".to_owned());
     }
     let mut groups = app.replica.context().replicas();
     groups.retain(Replica::is_current);

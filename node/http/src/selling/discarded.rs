@@ -5,6 +5,7 @@ use marquee_ledger::discarded::{ChangeId, ChangeSummary, Difference, PARTNERS_MA
 use marquee_ledger::ids::CardId;
 use marquee_ledger::unmerged::{CardChange, CardVersion, RecordDifference, UnmergedRecord};
 use marquee_ledger::{OrderId, PackageId, PerformanceId};
+use marquee_services::cluster::require_confirmed_restore;
 use marquee_services::discarded::{adopt_available, list_changes, resolve_change};
 use marquee_state::accounts::Role;
 use serde::{Deserialize, Serialize};
@@ -151,6 +152,7 @@ pub(super) async fn resolve_discarded_change(
     Json(form): Json<DiscardedChangeForm>,
 ) -> Result<axum::Json<ChangeResolutionBody>, Problem> {
     let operator = caller.require(Role::Operator)?.account;
+    require_confirmed_restore(app.replica.context())?;
     if form.together_with.len() > PARTNERS_MAX {
         return Err(Problem::invalid(
             "/together_with",

@@ -4,6 +4,7 @@ use axum::extract::State;
 use marquee_ledger::OrderId;
 use marquee_ledger::lost_payments::Purchase;
 use marquee_payments::IntentId;
+use marquee_services::cluster::require_confirmed_restore;
 use marquee_services::outbox::{LostPayment, RecoveryError, RecoveryOutcome};
 use marquee_state::accounts::Role;
 use marquee_texts::{Language, Texts};
@@ -123,6 +124,7 @@ pub(super) async fn recover_payment(
     Json(form): Json<PaymentRecoveryForm>,
 ) -> Result<axum::Json<PaymentRecoveryBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
+    require_confirmed_restore(app.replica.context())?;
     if form.account.as_deref().is_some_and(|account| !is_account_id(account)) {
         return Err(Problem::invalid(
             "/account",

@@ -15,6 +15,7 @@ use marquee_cluster::queries::payments::{GatewayCallsQuery, PendingPayment};
 use marquee_ledger::OrderId;
 use marquee_ledger::gateway_calls::GatewayCall;
 use marquee_payments::EventId;
+use marquee_services::cluster::require_confirmed_restore;
 use marquee_services::discarded::has_open_changes;
 use marquee_services::outbox::{DiscrepancyKind, wallet_domains};
 use marquee_state::accounts::Role;
@@ -335,6 +336,9 @@ async fn reconcile_payments(
     Query(query): Query<ReconcileQuery>,
 ) -> Result<axum::Json<ReconciliationBody>, Problem> {
     let by = *caller.require(Role::Operator)?;
+    if !query.plan {
+        require_confirmed_restore(app.replica.context())?;
+    }
     let days = query.days.unwrap_or(DEFAULT_RECONCILE_DAYS);
     if !RECONCILE_DAYS_RANGE.contains(&days) {
         return Err(Problem::new(kinds::INVALID_QUERY).detail(format!(

@@ -56,7 +56,8 @@ impl LegalDocument {
 }
 
 /// Returns the names of the seller settings and files that are missing, and of the files that still have a part of
-/// their template to fill in.
+/// their template to fill in. It omits their directory, which may be the node's copy of the replicated pages: an edit
+/// there would be overwritten.
 #[must_use]
 pub fn missing_settings(seller: &Seller) -> Vec<String> {
     let facts = [("name", &seller.name), ("address", &seller.address), ("email", &seller.email)];
@@ -71,7 +72,7 @@ pub fn missing_settings(seller: &Seller) -> Vec<String> {
         for locale in std::iter::once(None).chain(Locale::all().map(Some)) {
             let path = folder.join(document.file_name(locale));
             if (locale.is_none() && !path.exists()) || has_placeholder(&path) {
-                missing.push(path.display().to_string());
+                missing.push(document.file_name(locale));
             }
         }
     }
@@ -199,8 +200,8 @@ mod tests {
             name: "A".into(),
             address: "B".into(),
             email: "c@d.example".into(),
-            pages: Some(folder.clone()),
+            pages: Some(folder),
         };
-        assert_eq!(missing_settings(&told)[0], folder.join("terms.md").display().to_string());
+        assert_eq!(missing_settings(&told), ["terms.md", "privacy.md", "imprint.md"]);
     }
 }

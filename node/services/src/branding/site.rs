@@ -27,8 +27,7 @@ pub async fn update(
     single_seller: &str,
 ) -> Result<(), Problem> {
     require_editable(context)?;
-    let exists =
-        |id: OrganizationId| context.replica().catalog_cache().read().organizations().get(id).is_some();
+    let exists = |id: OrganizationId| context.replica().catalog_cache().read().has_seller(id);
     if !single_seller.is_empty() && !single_seller.parse().is_ok_and(exists) {
         return Err(Problem::invalid("/single_seller", "must be an existing organization"));
     }

@@ -1,7 +1,7 @@
 //! The findings about the box offices that venues are assigned to.
 
-use marquee_cluster::assignments::BoxOfficeState;
-use marquee_replication::GroupId;
+use marquee_cluster::assignments::{Assignments, BoxOfficeState, suggested_staff_url};
+use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::DirectoryView;
 
 use super::health_checks::new_finding;
@@ -41,7 +41,10 @@ pub(super) fn check_box_offices(
             findings.push(HealthFinding { since: Some(format_timestamp(since_ms)), ..finding });
         }
         if status.is_suspended {
-            findings.push(about_venue("assignment-suspended", "finding-assignment-suspended"));
+            let options = assign_options(view, &assignments, status.node);
+            let named = [&named[..], &[("options", &options)]].concat();
+            let finding = new_finding("assignment-suspended", "finding-assignment-suspended", &named);
+            findings.push(HealthFinding { venue: Some(venue), ..finding });
         }
     }
     for office in assignments.closed_offices(view) {
@@ -59,5 +62,18 @@ pub(super) fn check_box_offices(
         let name = view.nodes().get(&office).map_or("", |office| &office.facts.name);
         let finding = new_finding(SWITCHED_OFF, "finding-box-office-off", &[("id", &node), ("name", name)]);
         findings.push(HealthFinding { node: Some(node), ..finding });
+    }
+}
+
+/// Returns the options of `marquee cluster assign` that resume an assignment to `office`. If that has been removed, they
+/// name its replacement, which is the only box office without a staff URL.
+fn assign_options(view: &DirectoryView, assignments: &Assignments, office: NodeId) -> String {
+    if view.members().any(|node| node.id == office) {
+        return format!("--to {office}");
+    }
+    let is_new = |node: &NodeId| view.is_box_office(*node) && assignments.staff_url(*node).is_none();
+    match view.members().map(|node| node.id).filter(is_new).collect::<Vec<_>>()[..] {
+        [node] => format!("--to {node} --staff-url {}", suggested_staff_url(view, node)),
+        _ => "--to NODE --staff-url URL".to_owned(),
     }
 }

@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::Duration;
 
 use marquee_ledger::OrderId;
 use marquee_replication::NodeId;
@@ -17,6 +16,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::CLOCK_OFFSET_GOSSIP_KEY;
+use super::backups::check_backup_age;
 use super::extended_conditions::{ExtendedCondition, ExtendedConditionKind};
 use super::health_checks::new_finding;
 use super::status_collection::failing_workers;
@@ -245,17 +245,33 @@ impl HealthBoard {
             findings.push(condition.to_finding(node));
             findings.extend(condition.omission_finding(node));
         }
-        // A box office cannot back up the cluster, and continuous backup has its own condition.
-        if !services.is_confined_box_office() && services.settings().cluster.archive.location.is_none() {
-            let millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
-            findings.extend(check_backup_age(
-                self.last_backup_ms.load(Ordering::Relaxed),
-                millis(services.settings().storage.backup_max_age),
-                millis(services.uptime()),
-                services.replica().clock_ms(),
-            ));
-        }
+        findings.extend(self.backup_finding(services));
         findings
+    }
+
+    /// Returns the time of the newest backup that this node knows of, in Unix milliseconds.
+    #[must_use]
+    pub fn last_backup_ms(&self) -> Option<u64> {
+        Some(self.last_backup_ms.load(Ordering::Relaxed)).filter(|at_ms| *at_ms > 0)
+    }
+
+    /// Returns the finding about a missing or overdue backup. In test mode, a new node has time to make its first.
+    #[must_use]
+    pub fn backup_finding(&self, services: &dyn NodeServices) -> Option<HealthFinding> {
+        let settings = services.settings();
+        let max_age = settings.storage.backup_max_age;
+        let is_new_test = services.replica().context().has_test_payments()
+            && self.last_backup_ms().is_none()
+            && services.uptime() <= max_age;
+        // A box office cannot back up the cluster, and continuous backup has its own condition.
+        if services.is_confined_box_office()
+            || settings.cluster.archive.location.is_some()
+            || is_new_test
+            || !self.is_published()
+        {
+            return None;
+        }
+        check_backup_age(self.last_backup_ms(), max_age, services.replica().clock_ms())
     }
 
     /// Returns the time at which a finding about replication, clocks or workers began, if this node knows it.
@@ -357,20 +373,6 @@ fn parse_conditions<T: DeserializeOwned>(text: &str) -> Vec<T> {
     entries.into_iter().take(CONDITIONS_MAX).filter_map(|entry| serde_json::from_value(entry).ok()).collect()
 }
 
-/// Reports an outdated backup, or that there is none although the node is no longer new. `last_ms` is 0 without a
-/// backup, and `max_age_ms` is 0 if the check is off.
-fn check_backup_age(last_ms: u64, max_age_ms: u64, uptime_ms: u64, now_ms: u64) -> Option<HealthFinding> {
-    let age_ms = if last_ms == 0 { uptime_ms } else { now_ms.saturating_sub(last_ms) };
-    if max_age_ms == 0 || age_ms <= max_age_ms {
-        return None;
-    }
-    if last_ms == 0 {
-        return Some(new_finding("backup-none", "finding-backup-none", &[]));
-    }
-    let finding = new_finding("backup-old", "finding-backup-old", &[("at", &format_timestamp(last_ms))]);
-    Some(HealthFinding { since: Some(format_timestamp(last_ms + max_age_ms)), ..finding })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -424,17 +426,5 @@ mod tests {
         assert!(board.was_recently_redundant("g1", 3_000));
         assert!(!board.was_recently_redundant("g2", 3_000));
         assert!(!board.was_recently_redundant("g1", 1_000 + REPLACEMENT_WINDOW_MS));
-    }
-
-    #[test]
-    fn backups_are_reported_only_after_the_maximum_age() {
-        let code = |last_ms, max_age_ms, uptime_ms| {
-            check_backup_age(last_ms, max_age_ms, uptime_ms, 10_000).map(|finding| finding.code)
-        };
-        assert_eq!(code(0, 1_000, 1_000), None);
-        assert_eq!(code(0, 1_000, 1_001).as_deref(), Some("backup-none"));
-        assert_eq!(code(9_000, 1_000, 5_000), None);
-        assert_eq!(code(8_999, 1_000, 0).as_deref(), Some("backup-old"));
-        assert_eq!(code(1, 0, 5_000), None);
     }
 }

@@ -9,7 +9,7 @@ use marquee_cluster::rpc::COMMIT_STALL_MS_MAX;
 use marquee_cluster::workers::WorkerId;
 use marquee_replication::{GroupId, VoterCount};
 use marquee_state::catalog::cache::CatalogIndex;
-use marquee_state::directory::DirectoryView;
+use marquee_state::directory::{DirectoryView, NodeStatus};
 use marquee_texts::{Language, Texts};
 
 use super::status_types::{
@@ -72,6 +72,8 @@ pub(super) fn classify(code: &str) -> (&'static str, &'static str) {
         "archive-behind" => (WARNING, "advice-archive"),
         "disk-filling" => (NOTICE, "advice-disk"),
         "archive-none" => (NOTICE, "advice-continuous-backup"),
+        "restore-unconfirmed" => (WARNING, "advice-confirm-restore"),
+        "node-drained" => (NOTICE, "advice-rejoin"),
         "alerts-off" => (NOTICE, "advice-alerts"),
         "backup-old" | "backup-none" => (NOTICE, "advice-backup"),
         "two-voters" | "single-replica" => (NOTICE, "advice-add-node"),
@@ -100,6 +102,7 @@ pub(crate) fn run_health_checks(
         cluster.nodes.iter().filter_map(|node| check_node_liveness(cluster, node)).collect();
     findings.extend(cluster.nodes.iter().filter_map(|node| check_certificate_expiry(node, now_ms)));
     findings.extend(cluster.nodes.iter().filter_map(check_node_clock));
+    findings.extend(cluster.nodes.iter().filter_map(check_drained_node));
     findings.extend(cluster.groups.iter().filter_map(check_group_time));
     findings.extend(cluster.groups.iter().filter_map(check_paused_sales));
     for group in &cluster.groups {
@@ -298,6 +301,13 @@ fn check_node_liveness(cluster: &ClusterStatusBody, node: &NodeStatusBody) -> Op
     Some(new_finding(code, key, &[("id", id), ("name", name)]).with_node(id))
 }
 
+fn check_drained_node(node: &NodeStatusBody) -> Option<HealthFinding> {
+    let NodeStatusBody { id, name, status, .. } = node;
+    (status == NodeStatus::Draining.name()).then(|| {
+        new_finding("node-drained", "finding-node-drained", &[("id", id), ("name", name)]).with_node(id)
+    })
+}
+
 fn check_node_clock(node: &NodeStatusBody) -> Option<HealthFinding> {
     let NodeStatusBody { id, name, clock_ahead_seconds, .. } = node;
     let (ahead, key) = match *clock_ahead_seconds {
@@ -333,16 +343,21 @@ fn takeover_finding(takeover: &TakeoverBody) -> HealthFinding {
     let venue = takeover.venue.to_string();
     let taken = [("name", name.as_str()), ("venue", &venue), ("from", from)];
     let [called, numbered, lost_by] = taken;
+    // A box office's group has the node's number.
+    let office = from.replacen('g', "n", 1);
+    let office = ("node", office.as_str());
     let finding = match (state.as_str(), open) {
         ("under-way", _) => {
             new_finding("takeover", "finding-takeover-under-way", &[called, numbered, lost_by, ("to", to)])
         }
         (_, None) => match base_at {
             Some(since) => {
-                let named = [called, numbered, lost_by, ("since", since)];
+                let named = [called, numbered, lost_by, office, ("since", since)];
                 new_finding("loss-unknown", "finding-loss-unknown", &named)
             }
-            None => new_finding("loss-unknown", "finding-loss-unknown-time", &taken),
+            None => {
+                new_finding("loss-unknown", "finding-loss-unknown-time", &[called, numbered, lost_by, office])
+            }
         },
         (_, Some(0)) => new_finding("takeover", "finding-taken-over", &taken),
         (_, Some(open)) => {

@@ -1,21 +1,25 @@
 //! The cluster's status and health, for operators.
 
 mod alerts;
+mod backups;
 mod box_offices;
 mod causes;
 mod conditions;
 mod extended_conditions;
 mod health_checks;
 mod quorums;
+mod removal_loss;
 mod self_repair;
 mod status_collection;
 pub mod status_types;
 
 pub use alerts::run_alerts;
+pub use backups::{check_backup_age, require_confirmed_restore};
 pub use conditions::{Condition, ConditionKind, HealthBoard};
 pub use extended_conditions::{ExtendedCondition, ExtendedConditionKind};
 pub use health_checks::rule_finding;
 pub use quorums::check_removal;
+pub use removal_loss::{UnreplicatedSales, find_unreplicated_sales};
 pub use self_repair::{RepairBody, RepairEntryBody, read_repair, set_repair_paused};
 pub use status_collection::{
     DETECTION_TIME, LEADER_TIMEOUT, box_office_findings, check_group_commits, collect_cluster_status,

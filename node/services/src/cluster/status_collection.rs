@@ -100,6 +100,7 @@ pub async fn collect_cluster_status(services: &dyn NodeServices, venues_max: usi
     let problems = placement_problems(services, &cluster.groups).await;
     findings.extend(problems.iter().map(health_checks::placement_finding));
     findings.extend(services.health().findings(services, &cluster));
+    findings.extend(super::backups::check_restore(context, &cluster));
     box_offices::check_box_offices(services, &view, &cluster, &mut findings);
     complete_findings(services, &cluster, &mut findings);
     (cluster.notices, cluster.findings) =

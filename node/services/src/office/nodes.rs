@@ -154,7 +154,7 @@ impl From<AssignmentError> for Problem {
             AssignmentError::Failed(failure) => failure.into(),
             AssignmentError::Plan(error) => error.into(),
             AssignmentError::NotBoxOffice => Self::invalid("/to", &detail),
-            AssignmentError::NoStaffUrl | AssignmentError::UrlInUse(_) => {
+            AssignmentError::NoStaffUrl(_) | AssignmentError::UrlInUse(_) => {
                 Self::invalid("/staff_url", &detail)
             }
             AssignmentError::NotAssigned => Self::new(kinds::VENUE_UNASSIGNED),

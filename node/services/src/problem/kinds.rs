@@ -513,7 +513,9 @@ kinds! {
         "Move the venue without data loss using POST /v1/cluster/venues/{id}/move.";
     UNFIT_SUCCESSOR = 422 "unfit-successor", "The node cannot take over the venue",
         "Choose a reachable node that has a replica of the venue's group and a shared group of its own.";
-    LOSS_NOT_ACCEPTED = 409 "loss-not-accepted", "The takeover may lose sales that were not replicated",
+    RESTORE_UNCONFIRMED = 409 "restore-unconfirmed", "The restored node is not confirmed to replace the old cluster",
+        "Run `marquee restore confirm` on the node's machine.";
+    LOSS_NOT_ACCEPTED = 409 "loss-not-accepted", "The change may lose sales that were not replicated",
         "If possible, wait until the venue's leader is back; otherwise retry with \"accept_loss\": \
          true.";
     IN_CONFLICT = 409 "in-conflict", "The venue has unresolved conflicts from a takeover or restore",

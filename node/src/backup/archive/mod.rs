@@ -32,6 +32,7 @@ mod fixture;
 mod group_archiver;
 mod layout;
 mod node_archiver;
+mod probe;
 mod replay;
 mod retention;
 mod s3;
@@ -41,6 +42,7 @@ mod supervisor;
 use marquee_config::SecretError;
 
 pub(crate) use self::node_archiver::is_archived_here;
+pub(crate) use self::probe::probe_archive;
 pub(crate) use self::replay::{ArchiveSource, RestorePoint};
 pub(crate) use self::store::ArchiveStore;
 pub(crate) use self::supervisor::ArchiveSupervisor;

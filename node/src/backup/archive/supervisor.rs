@@ -58,8 +58,8 @@ impl ArchiveSupervisor {
         let configured = self.app.settings().cluster.archive.clone();
         let mut settings = ArchiveSettings { snapshot_interval, retention, log_entries, ..configured };
         // A confined box office is not trusted with the archive's key.
-        if settings.location.is_none() || self.app.net.as_ref().is_some_and(|net| net.belonging.is_confined())
-        {
+        let is_confined = self.app.net.as_ref().is_some_and(|net| net.belonging.is_confined());
+        if settings.location.is_none() || is_confined || self.app.replica.context().is_restore_unconfirmed() {
             self.stop().await;
             return Ok(());
         }

@@ -392,7 +392,6 @@ impl OperatorClient {
                 } else {
                     ""
                 };
-                let detail = self.options.complete(&detail);
                 Err(CliError::new(format!("refused ({code}): {title}. {detail}{hint}")))
             }
             Err(_no_problem) => Err(CliError::new(format!("{} responded with status {status}", self.node))),

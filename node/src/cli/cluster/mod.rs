@@ -188,7 +188,8 @@ pub(super) enum ClusterCommand {
     /// retires its group. The command shows these steps and asks for confirmation. If it is interrupted, run it
     /// again with the node's id.
     ///
-    /// Without --yes or --accept-loss, a stopped node is removed at once, and the other steps are only listed.
+    /// Without a terminal, it needs --yes. The exception is a stopped node without venues or allotments, which is then
+    /// removed at once, while the other steps are only listed.
     #[command(
         after_help = "Examples:\n  marquee cluster remove n3 --plan\n  marquee cluster remove london-1 --yes\n  marquee cluster remove box-office-1 --accept-loss"
     )]

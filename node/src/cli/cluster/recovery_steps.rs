@@ -42,6 +42,9 @@ pub(in crate::cli) fn format_steps(
     cluster: &ClusterStatusBody,
 ) -> String {
     let OfficeSteps { venues: at_offices, first: mut steps, last } = OfficeSteps::new(cluster);
+    if let Some(finding) = cluster.findings.iter().find(|finding| finding.code == "restore-unconfirmed") {
+        steps.insert(0, format!("{} {}", finding.words, finding.action));
+    }
     let is_paused = !pauses.venues.is_empty();
     let days = days_since_loss(pauses, Timestamp::now()).unwrap_or(0).max(result.days).min(DAYS_MAX);
     let period = if days == DEFAULT_DAYS { String::new() } else { format!(" --days {days}") };

@@ -5,9 +5,8 @@ use std::io::ErrorKind;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
-use marquee_config::{
-    Encryption, ExtendedSettings, GatewayKind, InvalidSetting, SecretError, SecretSource, Settings,
-};
+use marquee_cluster::settings::SettingsFile;
+use marquee_config::{Encryption, ExtendedSettings, InvalidSetting, SecretError, SecretSource, Settings};
 use marquee_pages::selling::legal::missing_settings;
 use marquee_texts::check_languages;
 use rustix::fs::{Access, access};
@@ -17,6 +16,7 @@ use super::Target;
 use super::report::{Finding, Status};
 use crate::backup::KeyFile;
 use crate::cli::format_error_chain;
+use crate::cli::serve::is_box_office;
 use crate::control;
 use crate::dns::GeoIpDatabase;
 
@@ -41,19 +41,25 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
         findings.extend(check_secret(settings, &setting, &source));
     }
     let seller = &settings.cluster.seller;
-    if let Some(pages) = &seller.pages
+    let is_replicated = SettingsFile::exists(target.data_dir());
+    // The directory of replicated pages is the node's own copy.
+    if let Some(pages) = seller.pages.as_ref().filter(|_pages| !is_replicated)
         && let Err(error) = fs::read_dir(pages)
     {
         let detail = format!("cluster.seller.pages: cannot read {}: {error}", pages.display());
         findings.push(Finding::failed(detail, "create the directory, and let the node's user read it"));
     }
     let missing = missing_settings(seller);
-    let may_be_live =
-        settings.cluster.payments.gateway == GatewayKind::Stripe || target.extended.has_no_gateway;
-    if may_be_live && !missing.is_empty() {
+    if !missing.is_empty() && !is_box_office(settings) {
         let detail =
             format!("seller details or legal pages are missing or have placeholders: {}", missing.join(", "));
-        findings.push(Finding::warning(detail, "complete cluster.seller and write the pages"));
+        let fix = if is_replicated {
+            "write the pages in a directory of your own, and run `marquee cluster settings set \
+             cluster.seller.pages=DIRECTORY`. The same command sets the other values"
+        } else {
+            "complete [cluster.seller] in the configuration file, and write the pages in the directory that it names"
+        };
+        findings.push(Finding::warning(detail, fix));
     }
     for signer in settings.tills.iter().filter_map(|till| till.signer.as_ref()) {
         // A bare name is looked up in the node's `PATH`, which may differ from this one.

@@ -4,6 +4,7 @@
 //! check runs on its own thread, because a system call on a dead disk or network mount cannot be cancelled.
 //! A check that misses the deadline is reported as failed, and its thread ends with the process.
 
+mod backups;
 mod certificates;
 mod files;
 mod host;
@@ -12,6 +13,7 @@ mod report;
 mod services;
 mod storage;
 mod systemd;
+mod venue_dns;
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -25,6 +27,7 @@ use marquee_config::{ExtendedSettings, Settings};
 
 use self::report::{Finding, Report, Status};
 use self::systemd::Unit;
+use super::cluster::printed_commands::ConnectionOptions;
 use super::{CliError, load_extended_settings, logging, output};
 use crate::control;
 use crate::diagnostics::Diagnostics;
@@ -40,7 +43,7 @@ const QUICK_RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 type Check = (&'static str, fn(&Target) -> Vec<Finding>);
 
 const FILES_CHECK: Check = ("files", files::check_files);
-const ALL_CHECKS: [Check; 14] = [
+const ALL_CHECKS: [Check; 16] = [
     ("node", check_node),
     FILES_CHECK,
     ("permissions", files::check_permissions),
@@ -52,9 +55,11 @@ const ALL_CHECKS: [Check; 14] = [
     ("file-limit", host::check_file_limit),
     ("certificates", certificates::check_certificates),
     ("peers", peers::check_peers),
+    ("dns", venue_dns::check_host_name),
     ("gateway", services::check_gateway),
     ("mail", services::check_mail),
     ("archive", services::check_archive),
+    ("backup", backups::check_backups),
 ];
 
 #[derive(Debug, Args)]
@@ -134,7 +139,7 @@ pub(super) fn run(arguments: &DoctorArgs) -> Result<ExitCode, CliError> {
     if arguments.json {
         output::json(&report);
     } else {
-        output::text(&report.render());
+        output::text(&ConnectionOptions::local(&arguments.config).complete(&report.render()));
     }
     Ok(if report.passed { ExitCode::SUCCESS } else { ExitCode::from(3) })
 }

@@ -31,21 +31,30 @@ pub(super) fn check_peers(target: &Target) -> Vec<Finding> {
     };
     let (mut peers, lost) = (resolve_peers(&member, RESOLVE_TIMEOUT), member.lost_nodes());
     peers.retain(|(peer, _address)| !lost.contains(peer));
+    if member.is_confined() {
+        peers.retain(|(peer, _address)| !member.is_confined_office(*peer));
+    }
     if peers.is_empty() {
         return vec![Finding::skipped("the cluster has no other node")];
     }
     let node = target.running();
     let is_connected = |peer: NodeId| node.is_some_and(|node| node.live_peers.contains(&peer.0));
-    let others: Vec<_> = peers.iter().copied().filter(|(peer, _address)| !is_connected(*peer)).collect();
+    let mut others: Vec<_> = peers.iter().copied().filter(|(peer, _address)| !is_connected(*peer)).collect();
+    let is_unconnected = others.len() == peers.len();
+    // A box office accepts no connections.
+    others.retain(|(peer, _address)| !member.is_confined_office(*peer));
     let responded = probe(&others);
     // One missing peer is a warning, but a node that reaches none of the full nodes is isolated.
-    let is_isolated = others.len() == peers.len()
-        && responded.is_empty()
-        && peers.iter().any(|(peer, _address)| !member.is_confined_office(*peer));
+    let is_isolated = is_unconnected && responded.is_empty() && !others.is_empty();
     let missing = if is_isolated { unreachable_status(&target.settings) } else { Status::Warning };
     let describe = |&(peer, address): &(NodeId, SocketAddr)| {
         if is_connected(peer) {
             Finding::ok(format!("{peer} at {address} is connected"))
+        } else if member.is_confined_office(peer) && node.is_none() {
+            Finding::skipped(format!("the box office {peer} connects only to a running node"))
+        } else if member.is_confined_office(peer) {
+            let fix = "switch it on, and run the same check there";
+            Finding::warning(format!("the box office {peer} is not connected"), fix)
         } else if !responded.contains(&peer) {
             let fix = format!(
                 "start {peer}, and allow UDP port {} in the firewalls between the nodes",

@@ -346,6 +346,7 @@ async fn restore_keeps_an_erasure_and_its_ticket_count() {
     settings.storage.data_dir = data.path().to_owned();
     let options = store_options(&settings).unwrap();
     backup::restore(&[(backups.path().join("backup"), key)], &options, CERTIFICATE_LIFETIME).unwrap();
+    backup::confirm_restore(&options.data_dir).unwrap();
     show.house = TestNode::start_in(data, settings, None, |_app, router| router).await;
 
     assert_eq!(tables_with(&show, "erasedguest"), Vec::<String>::new());

@@ -160,6 +160,7 @@ async fn interrupted_change_finishes_by_itself_after_a_restore() {
     settings.storage.data_dir = data.path().to_owned();
     let options = store_options(&settings).unwrap();
     backup::restore(&[(safe.path().join("backup"), key)], &options, CERTIFICATE_LIFETIME).unwrap();
+    backup::confirm_restore(&options.data_dir).unwrap();
     let node = TestNode::start_in(data, settings, None, |_app, router| router).await;
     let stored = || node.app.replica.catalog_cache().read().performance(id).cloned().unwrap();
     with_timeout("the worker updates the performance", async {

@@ -457,6 +457,7 @@ async fn venue_of_an_office_sells_and_moves_after_a_restore() {
     town.settings_mut(1).storage.data_dir = data.path().to_owned();
     let options = store_options(&town.settings(1)).unwrap();
     backup::restore(&[(safe.path().join("backup"), key)], &options, DAY).unwrap();
+    backup::confirm_restore(&options.data_dir).unwrap();
     town.start(1).await;
     town.wait_for_leader(BOX_OFFICE_NODE, 1).await;
     // From the second start on, the node knows the box office before it has read the directory.

@@ -203,6 +203,7 @@ async fn backup_after_a_rotation_restores_old_and_new_tickets() {
     settings.storage.data_dir = data.path().to_owned();
     let options = store_options(&settings).unwrap();
     backup::restore(&[(safe.path().join("backup"), key)], &options, CERTIFICATE_LIFETIME).unwrap();
+    backup::confirm_restore(&options.data_dir).unwrap();
     let node = TestNode::start_in(data, settings, None, |_app, router| router).await;
     assert_keys_are_encrypted(&node.app);
     assert_eq!(sign(&node.app), codes);

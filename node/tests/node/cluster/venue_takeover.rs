@@ -685,7 +685,8 @@ async fn permanently_lost_box_office_is_taken_over_and_removed() {
         ExitCode::FAILURE,
         "an unsettled takeover fails the check"
     );
-    let removed = fair.send_as_operator(1, "POST", "/v1/cluster/nodes/n3/removal", &Value::Null).await;
+    let removed =
+        fair.send_as_operator(1, "POST", "/v1/cluster/nodes/n3/removal?accept_loss=true", &Value::Null).await;
     assert_eq!(removed.status, 200, "{removed:?}");
     let is_removed = |app: &App| app.replica.context().views.current().members().count() == 2;
     fair.trio.town.wait_until("the box office is removed", 1, is_removed).await;

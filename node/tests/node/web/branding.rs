@@ -190,7 +190,16 @@ async fn operator_names_the_site_of_a_standalone_node() {
     }
     assert!(body_text(&Browser::new(node).get("/").await).contains(" · Marquee</title>"));
 
-    assert_eq!(operator.submit(&form, PATH, &[name, ("color", "#1A2B3C")]).await.status, 303);
+    // This seller has a catalog, but has never changed its profile.
+    assert!(node.app.replica.catalog_cache().read().organizations().get(SELLER).is_none());
+    assert!(body_text(&form).contains(&format!("value=\"{SELLER}\"")), "{form:?}");
+    let seller = SELLER.to_string();
+    assert_eq!(operator.submit(&form, PATH, &[name, ("single_seller", &seller)]).await.status, 303);
+
+    assert_eq!(
+        operator.submit(&form, PATH, &[name, ("color", "#1A2B3C"), ("single_seller", "")]).await.status,
+        303
+    );
     for path in ["/", "/help", "/sign-in"] {
         let page = Browser::new(node).get(path).await;
         let text = body_text(&page);

@@ -1,7 +1,7 @@
 cluster-alone = Single node
 cluster-seen-by = { $cluster } (reported by { $node })
 cluster-all-is-well = Healthy: every venue has a home node.
-cluster-stale = No node is responding with the status, so this page is out of date. It keeps retrying.
+cluster-stale = This page is out of date. It updates when a node responds and no text is selected.
 cluster-picture = Regions, nodes and venues
 cluster-network = Catalog gossip and replication over QUIC
 cluster-regional-node = Regional node
@@ -149,10 +149,11 @@ finding-repair-paused = Self-repair is paused, so the replicas of dead nodes are
 finding-repair-blocked = Self-repair cannot replace the replicas of a node that is down ({ $subject }).
 finding-node-replaced = { $id } ({ $name }) is not responding, and other nodes have replaced all its replicas.
 finding-node-left = { $id } ({ $name }) was stopped.
+finding-node-drained = { $id } ({ $name }) is drained, so load balancers send it no customers.
 finding-node-unknown = { $id } ({ $name }) has not been seen since this node started.
 finding-takeover-under-way = { $name } (venue { $venue }) is being taken over from { $from } by { $to }.
-finding-loss-unknown = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its sales since { $since }. If its data is permanently lost, remove its node with `marquee cluster remove NODE --accept-loss`.
-finding-loss-unknown-time = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its latest sales. If its data is permanently lost, remove its node with `marquee cluster remove NODE --accept-loss`.
+finding-loss-unknown = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its sales since { $since }. If its data is permanently lost, remove its node with `marquee cluster remove { $node } --accept-loss`.
+finding-loss-unknown-time = { $name } (venue { $venue }) was taken over from { $from }, which has not yet reported its latest sales. If its data is permanently lost, remove its node with `marquee cluster remove { $node } --accept-loss`.
 finding-taken-over = { $name } (venue { $venue }) was taken over from { $from }. No orders conflict. Run `marquee cluster conflicts { $venue }` to see other differences.
 finding-conflicts = Conflicting orders sold by { $from } for { $name } (venue { $venue }): { $open }. Run `marquee cluster conflicts { $venue }` to review them.
 finding-certificate-ends = The certificate of { $id } ({ $name }) expires at { $until } and has not been renewed. Check that node’s log.
@@ -198,9 +199,9 @@ finding-time-ahead = The log time of { $group } is { $minutes ->
     [one] { $minutes } minute
    *[other] { $minutes } minutes
 } ahead of the system clock, so sales end too early. Check the clock on its leader, then run `marquee clock confirm` there.
-finding-limits-differ = { $group } has different hold limits than { $first }. Apply the same limits to all groups with `marquee cluster set`.
+finding-limits-differ = { $group } has different hold limits than { $first }. Apply the same limits to all groups with `marquee cluster set NAME=NUMBER`.
 finding-replica-parted = The replica of { $group } on { $node } diverged from the majority, detected at entry { $since }. It has stopped serving requests and is rebuilding its state.
-finding-replicas-differ = The replicas of { $group } have diverged with no majority, as reported by { $node } at entry { $since }. Sales are stopped until another replica returns or an operator selects the correct one with `marquee cluster reconcile`.
+finding-replicas-differ = The replicas of { $group } have diverged with no majority, as reported by { $node } at entry { $since }. Sales are stopped until another replica returns or an operator selects the correct one with `marquee cluster reconcile { $group } --right NODE`.
 finding-news-old = The change feed of { $group } is { $seconds } s behind on { $node }.
 finding-news-unheard = { $node } has received no change events from { $group } since it started.
 finding-worker-failing = Background worker { $worker } keeps failing on { $id } ({ $name }) and is being retried. See the log of that node for the cause.
@@ -241,6 +242,7 @@ finding-clock-unconfirmed = { $id } ({ $name }) rejects all sales and scans, bec
 finding-https-missing = { $id } ({ $name }) has no valid HTTPS certificate for { $subject }.
 finding-backup-old = The last complete backup is from { $at }.
 finding-backup-none = No backup has been recorded.
+finding-restore-unconfirmed = This node was restored, and holds back its payments, refunds, messages, webhooks, wallet updates and continuous backup.
 finding-payments-stuck = Payments and refunds pending for more than an hour: { $amount }. The oldest belongs to order { $order }.
 finding-refunds-failed = Failed refunds that are still owed: { $amount }. The oldest belongs to order { $order }.
 finding-disputes-open = Orders with an open dispute: { $amount }. The oldest dispute concerns order { $order }.
@@ -255,7 +257,7 @@ finding-alerts-off = Nobody is e-mailed about problems, because { $subject ->
 }.
 advice-continuous-backup = Set `cluster.archive.location`. The deployment guide has the steps.
 advice-alerts = { $subject ->
-    [operator] Stop the node, and run `marquee account create` with `--role operator`.
+    [operator] Stop the node, and run `marquee account create --email EMAIL --name NAME --role operator`.
    *[server] Set `cluster.mail.from` and `cluster.mail.servers`, and test them with `marquee mail check --to EMAIL`.
 }
 advice-start-node = Start the nodes that are down, or restore their network connection. If a node is permanently lost, run `marquee cluster remove NODE --yes`.
@@ -263,7 +265,7 @@ advice-recover = Start the nodes that are down, which loses no data. If they are
 advice-box-office = Waiting is usually right, because an offline box office keeps selling and scanning. If it may return but online sales cannot wait, run `marquee cluster promote { $node } --accept-loss`. If it is permanently lost, run `marquee cluster remove { $node } --accept-loss`.
 advice-box-office-not-open = Check that the box office is running and connected. An opening also waits for the end of a waiting room.
 advice-box-office-off = Switch it on before the next performance.
-advice-assign-again = Resume it with `marquee cluster assign { $venue } --to NODE`, or end it with `marquee cluster unassign { $venue }`.
+advice-assign-again = Resume it with `marquee cluster assign { $venue } { $options }`, or end it with `marquee cluster unassign { $venue }`.
 advice-frozen-venue = Reconnect the nodes of { $to }, or cancel the move with `marquee cluster move { $venue } --to { $group }`.
 advice-waiting-move = Reconnect the box office, or cancel the move with `marquee cluster move { $venue } --to { $group }`.
 advice-pending-cancellation = Reconnect the box office. The venue then stays in { $group }, or moves back to it.
@@ -272,23 +274,25 @@ advice-check-node = If this persists, check the network, disk and CPU load of th
 advice-wait = Wait until the data has been copied. If this persists, read the log of the group’s leader.
 advice-rebalance = Review `marquee cluster rebalance --plan`, then run the command without `--plan` at a quiet time.
 advice-resume-repair = Run `marquee cluster repair resume`.
-advice-node-replaced = Start the node, or run `marquee cluster remove` if it is permanently lost.
-advice-placement-rule = If this persists, add or start nodes in the regions that the rule needs, or change the rule with `marquee cluster placement-rule`.
-advice-add-node = Add nodes with `marquee cluster join` until the group has three replicas.
+advice-node-replaced = Start the node, or run `marquee cluster remove { $id }` if it is permanently lost.
+advice-placement-rule = If this persists, add or start nodes in the regions that the rule needs, or change the rule with `marquee cluster placement-rule { $region } RULE`.
+advice-add-node = Add nodes until the group has three replicas. `marquee cluster token` prints the command for a new node.
 advice-restore = Restore from a backup that passes `marquee backup verify`. Read the runbook first.
 advice-runbook = For the procedure, see { $code } in the runbook.
 advice-gateway = Check the gateway’s status page, the API key, and outbound HTTPS from that node. Payments are retried automatically.
 advice-gateway-limit = Ask the gateway for a higher rate limit. More nodes do not help.
 advice-email = Look for SMTP errors in that node’s log, and run `marquee mail check --to EMAIL` there. E-mails are retried for three days.
 advice-adopt-settings = Run `marquee cluster settings adopt` on the node that has the correct values.
-advice-set-settings = Apply the values with `marquee cluster settings set`, or undo the edits and restart that node.
+advice-set-settings = Apply the values with `marquee cluster settings set KEY=VALUE`, or undo the edits and restart that node.
 advice-disk = Enlarge the disk, or move backups and other files off it, until at least 1 GiB is free.
-advice-archive = Search that node’s log for `failed to archive`. Run `marquee backup` until archiving resumes.
+advice-archive = Search that node’s log for `failed to archive`. Run `marquee backup --to DIRECTORY` until archiving resumes.
 advice-staff-url = On a full node, run `marquee cluster assign --to { $id } --staff-url URL` with the box office’s http.public_url.
 advice-https-order = Check that the public DNS record of the staff URL leads to a full node on port 443. The order is retried automatically.
 advice-clock = Check `date` on that node, and correct the system time if it is wrong. If the node is offline, then run `marquee clock confirm` there.
 advice-https = Replace the certificate files; the node loads them without a restart. With ACME, look for the renewal error in that node’s log.
-advice-backup = Run `marquee backup` regularly and check its exit status, or configure continuous backup.
+advice-backup = Run `marquee backup --to DIRECTORY` regularly and check its exit status, or configure continuous backup.
+advice-confirm-restore = If it replaces the old cluster, run `marquee restore confirm --config { $config }` on its machine. Do not confirm a rehearsal.
+advice-rejoin = After the maintenance, run `marquee cluster rejoin { $id }`.
 advice-stuck-payments = Run `marquee payments list --stuck` to see the gateway’s responses.
 advice-failed-refunds = Run `marquee payments list`, then retry each refund, pay it by bank transfer, or write it off.
 advice-disputes = Respond in the gateway’s dashboard before the deadline. The tickets are blocked until the bank decides.
@@ -346,6 +350,7 @@ launch-brand = Name your site
 launch-brand-text = Choose the name, logo and color that buyers see.
 launch-legal = Add your company details and legal pages
 launch-legal-text = Buyers see them at checkout. These are missing, or still have placeholders from the template:
+launch-legal-apply = Write the pages in a directory of your own, and apply them with this command. It also sets the other values.
 launch-mail = Set up e-mail
 launch-mail-text = Tickets, invitations, password resets and alerts about problems need an SMTP server. Fill in this section:
 launch-gateway = Choose how buyers pay online

@@ -118,7 +118,10 @@ async fn revoked_credentials_stay_revoked_and_a_changed_password_is_listed() {
     assert_eq!(decision(&report, "changed the password")["status"], "review");
     node.kill();
 
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &point]).await, Ok(0));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &point]).await,
+        Ok(0)
+    );
     let _node = fixture.start("restored").await;
     for session in [&earlier, &later] {
         assert_eq!(fixture.client(&session["access_token"]).get("/v1/accounts/me").await.status, 401);
@@ -169,7 +172,8 @@ async fn removals_survive_two_restores_except_excluded_ones_and_the_last_owners(
     fixture.assert_rejected(&["--until", &point, "--exclude", "0123456789ab"], "no decision").await;
 
     let id = resource_id(decision(&report, &victim));
-    let mut restore = vec!["restore", "--until", point.as_str(), "--exclude", id.as_str()];
+    let mut restore =
+        vec!["restore", "--replace-cluster", "--until", point.as_str(), "--exclude", id.as_str()];
     for name in ["second", "third"] {
         assert_eq!(fixture.count_tickets(name, &restore).await, Ok(0));
         let node = fixture.start(name).await;
@@ -214,7 +218,10 @@ async fn erased_buyer_of_a_lost_booking_is_rebooked_without_personal_data() {
     let id = resource_id(decision(&report, "erased personal data"));
     fixture.assert_rejected(&["--until", &point, "--exclude", &id], "an erasure is always repeated").await;
 
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &point]).await, Ok(0));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &point]).await,
+        Ok(0)
+    );
     let _node = fixture.start("restored").await;
     let config = fixture.config("restored");
     let (status, result) = run_json(&[
@@ -262,7 +269,10 @@ async fn withdrawn_marketing_consent_stays_withdrawn() {
     assert!(guest.send(Method::POST, &path, &token, None).await.status < 300);
     fixture.wait_for_decision(&point, "withdrew the marketing consent").await;
     node.kill();
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &point]).await, Ok(1));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &point]).await,
+        Ok(1)
+    );
     let _node = fixture.start("restored").await;
     assert!(!has_consent().await);
 }
@@ -286,7 +296,10 @@ async fn unsubscription_is_added_to_the_restored_ones() {
     assert!(user.send(Method::PUT, PATH, &[], Some(&choices(true, false))).await.status < 300);
     fixture.wait_for_decision(&point, "unsubscribed").await;
     node.kill();
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &point]).await, Ok(1));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &point]).await,
+        Ok(1)
+    );
     let _node = fixture.start("restored").await;
     assert_eq!(fixture.sign_in("organizer").await.get(PATH).await.expect_status(200), choices(false, false));
 }

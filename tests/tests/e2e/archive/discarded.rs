@@ -181,7 +181,10 @@ async fn restore_and_resolve(rebooks: bool, adopts: bool) {
         format!("[cluster.mail]\nfrom = 'tickets@example.com'\nservers = [{{ url = '{}' }}]", smtp.url);
     let fixture = ArchiveFixture::with_directory(folder.path(), &mail);
     let lost = Box::pin(fixture.lose_changes(&fixture.create("first").await)).await;
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &lost.point]).await, Ok(7));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &lost.point]).await,
+        Ok(7)
+    );
     smtp.taken.lock().clear();
     let node = fixture.start("restored").await;
     let organizer = fixture.sign_in("organizer").await;
@@ -265,7 +268,10 @@ async fn adoptable_payments_are_not_refunded_and_their_exchanges_are_rebooked() 
     let folder = create_temp_dir();
     let fixture = ArchiveFixture::with_directory(folder.path(), "");
     let lost = Box::pin(fixture.lose_changes(&fixture.create("first").await)).await;
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &lost.point]).await, Ok(7));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &lost.point]).await,
+        Ok(7)
+    );
     let _node = fixture.start("restored").await;
     let report = fixture.reconcile(&["--refund"], 1).await;
     let attempts = report["recoveries"].as_array().unwrap();
@@ -304,7 +310,8 @@ async fn a_restore_lists_the_documents_that_it_loses() {
     node.kill();
 
     let config = fixture.config("restored");
-    let restored = run(&["restore", "--until", &point, "--config", config.to_str().unwrap()]).await;
+    let restored =
+        run(&["restore", "--replace-cluster", "--until", &point, "--config", config.to_str().unwrap()]).await;
     let notices = decode_utf8(&restored.stderr);
     assert!(restored.status.success(), "{notices}");
     assert!(notices.contains(&format!("  {first} to {last}\n")) && !notices.contains(&kept), "{notices}");
@@ -336,7 +343,10 @@ async fn sale_on_an_account_that_was_connected_after_the_restore_point_is_rebook
     fixture.wait_until_archived(2, &[]).await;
     node.kill();
 
-    assert_eq!(fixture.count_tickets("restored", &["restore", "--until", &point]).await, Ok(1));
+    assert_eq!(
+        fixture.count_tickets("restored", &["restore", "--replace-cluster", "--until", &point]).await,
+        Ok(1)
+    );
     let _node = fixture.start("restored").await;
     assert_eq!(fixture.reconcile(&["--rebook"], 0).await["recoveries"][0]["outcome"], "rebooked");
     assert!(admits(&fixture.sign_in("organizer").await, &first_code(&order)).await);

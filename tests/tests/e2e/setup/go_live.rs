@@ -1,6 +1,7 @@
 //! `marquee go-live`, and the checks that keep live keys and sandbox data apart.
 
 use std::fs;
+use std::path::Path;
 
 use hyper::Method;
 use serde_json::{Value, json};
@@ -12,10 +13,10 @@ use crate::process::{
 };
 use crate::venue::{SEAT_COUNT, TestVenue, order_body, resource_id};
 
-const ORGANIZER: &str = "events@example.org";
+pub(super) const ORGANIZER: &str = "events@example.org";
 
 /// Initializes a node with an organizer, and returns its configuration.
-async fn initialize(node: &NewNode) -> String {
+pub(super) async fn initialize(node: &NewNode) -> String {
     expect_success(&node.set_up(&["init", "--operator", OPERATOR]).await);
     let config = node.config();
     let mut create: Vec<_> =
@@ -73,6 +74,17 @@ async fn going_live_keeps_the_catalog_and_deletes_sandbox_sales() {
     }
     expect_failure(&node.run(&["go-live", "--delete-orders", "0"]).await, "the number of orders is 1");
     expect_failure(&node.run(&["go-live", "--keep-sales"]).await, "cannot be kept");
+    expect_failure(&node.run(&confirm).await, "--without-archive");
+    let (key, blocked) = (node.root.join("etc/archive.key"), live_file.join("archive"));
+    fs::copy(node.root.join("etc/storage.key"), &key).unwrap();
+    fs::write(&key, "ab".repeat(32)).unwrap();
+    let configure_archive = |location: &Path| {
+        let archive = format!("[cluster.archive]\nlocation = {location:?}\nkey_file = {key:?}\n");
+        fs::write(node.config(), format!("{written}{live}{archive}")).unwrap();
+    };
+    configure_archive(&blocked);
+    expect_failure(&node.run(&confirm).await, "the archive does not work");
+    configure_archive(&node.root.join("archive"));
     expect_success(&node.run(&confirm).await);
     expect_success(&node.run(&["ledger", "verify"]).await);
     expect_failure(&node.run(&["go-live", "--delete-orders", "0"]).await, "already live");
@@ -109,7 +121,7 @@ async fn sales_without_the_gateway_can_be_kept() {
 
     fs::write(node.config(), format!("{written}{}", stripe_settings("rk_live_a"))).unwrap();
     assert!(expect_success(&node.run(&["go-live"]).await).contains("Free orders: 1"));
-    expect_success(&node.run(&["go-live", "--keep-sales"]).await);
+    expect_success(&node.run(&["go-live", "--keep-sales", "--without-archive"]).await);
     expect_failure(&node.run(&["go-live", "--delete-orders", "1"]).await, "already live");
     let _running = serve(&node.config(), &node.url).await;
     assert_eq!(venue.count_seats(&Client::new(&node.url), "booked").await, 2);
@@ -132,7 +144,7 @@ async fn venue_goes_live_without_a_gateway_and_adds_stripe_later() {
 
     fs::write(node.config(), format!("{written}[cluster.payments]\ngateway = 'none'\n")).unwrap();
     expect_failure(&node.run(&["serve"]).await, "marquee go-live");
-    expect_success(&node.run(&["go-live", "--delete-orders", "1"]).await);
+    expect_success(&node.run(&["go-live", "--delete-orders", "1", "--without-archive"]).await);
     let _running = serve(&node.config(), &node.url).await;
     let guest = Client::new(&node.url);
     guest.post("/v1/bookings", &order_body(&free.hold(&guest, 1).await, "hosted")).await.expect_status(201);
@@ -193,7 +205,7 @@ async fn imported_orders_stay_while_test_sales_are_deleted() {
     fs::write(node.config(), format!("{written}{}", stripe_settings("rk_live_a"))).unwrap();
     let preview = expect_success(&node.run(&["go-live"]).await);
     assert!(preview.contains("Imported orders that stay, with new accounting transactions: 1"), "{preview}");
-    expect_success(&node.run(&["go-live", "--delete-orders", "1"]).await);
+    expect_success(&node.run(&["go-live", "--delete-orders", "1", "--without-archive"]).await);
     expect_success(&node.run(&["ledger", "verify"]).await);
     let _running = serve(&node.config(), &node.url).await;
     assert_eq!(venue.count_seats(&Client::new(&node.url), "booked").await, 1);

@@ -3,6 +3,7 @@
 //! Each attempt writes its e-mail from the current status, so a delayed one gives no outdated advice.
 
 use std::collections::BTreeSet;
+use std::mem::discriminant;
 use std::time::Duration;
 
 use marquee_mail::{Email, Mailer, SendError};
@@ -80,7 +81,11 @@ impl AlertQueue {
         let is_earlier =
             |pending: &PendingAnnouncement| pending.announcement.problem() == announcement.problem();
         if let Some(index) = self.pending.iter().position(is_earlier) {
-            recipients = &recipients - &self.pending.remove(index).recipients;
+            let earlier = self.pending.remove(index);
+            // A reminder replaces the earlier announcement instead.
+            if discriminant(&earlier.announcement) != discriminant(&announcement) {
+                recipients = &recipients - &earlier.recipients;
+            }
             if let Announcement::Ended { words, .. } = &announcement {
                 tracing::warn!(problem = words, "dropped an unsent alert, because its problem has ended");
             }

@@ -27,7 +27,7 @@ use tokio::time::timeout;
 use self::emails::{AlertQueue, Sender};
 use self::owners::notify_venue_owners;
 use self::tracker::ProblemTracker;
-use super::{ExtendedCondition, ExtendedConditionKind, collect_cluster_status};
+use super::{ExtendedCondition, ExtendedConditionKind, backups, collect_cluster_status};
 use crate::NodeServices;
 
 const RECORD: &str = "alerts";
@@ -63,7 +63,7 @@ pub async fn run_alerts(services: &dyn NodeServices) {
         _ = timeout(interval, settings_changes.changed()).await;
         // An offline box office would report that all other nodes are down.
         let is_box_office = context.views.current().is_box_office(services.geo().local_node_id());
-        if is_box_office || services.is_confined_box_office() {
+        if is_box_office || services.is_confined_box_office() || context.is_restore_unconfirmed() {
             continue;
         }
         state.run_round(services).await;
@@ -98,7 +98,10 @@ impl AlertState {
             return;
         }
         let now_ms = services.replica().clock_ms();
-        let status = collect_cluster_status(services, 0).await;
+        let mut status = collect_cluster_status(services, 0).await;
+        if context.has_test_payments() {
+            status.notices.retain(|notice| !backups::is_backup_finding(&notice.code));
+        }
         let causes = if is_sender { status.causes() } else { Vec::new() };
         let delay_ms = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
         for announcement in self.problems.update(&status, &causes, delay_ms, now_ms) {

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::backups::{OLD_BACKUP, is_backup_finding};
 use crate::cluster::box_offices::{NOT_OPEN, SWITCHED_OFF};
 use crate::cluster::health_checks::NOTICE;
 use crate::cluster::status_types::{ClusterStatusBody, HealthFinding};
 
 /// A box office may be switched off over a long weekend.
 const BOX_OFFICE_DELAY_MS: u64 = 72 * 3_600_000;
+/// Nothing else breaks while backups are missing, so their e-mail is repeated.
+const BACKUP_REMINDER_MS: u64 = 7 * 24 * 3_600_000;
 /// An opening is overdue after this many times the usual delay. It takes minutes, and the computer may be switched on late.
 const OVERDUE_FACTOR: u64 = 6;
 /// A problem that is announced again within this time of its end is flapping. It then ends only after this long an
@@ -63,6 +66,8 @@ struct OpenProblem {
     absent_since_ms: Option<u64>,
     /// The description, once it has been announced.
     announced: Option<String>,
+    #[serde(default)]
+    announced_ms: u64,
     is_flapping: bool,
     is_box_office: bool,
 }
@@ -100,8 +105,14 @@ impl ProblemTracker {
             let is_flapping = self.ended_ms.contains_key(&key);
             let new = OpenProblem { since_ms: now_ms, is_box_office, ..OpenProblem::default() };
             let problem = self.open.entry(key.clone()).or_insert(new);
-            if problem.announced.is_none() && now_ms.saturating_sub(problem.since_ms) >= delay_ms {
+            let is_due = if problem.announced.is_none() {
+                now_ms.saturating_sub(problem.since_ms) >= delay_ms
+            } else {
+                key.code == OLD_BACKUP && now_ms.saturating_sub(problem.announced_ms) >= BACKUP_REMINDER_MS
+            };
+            if is_due {
                 problem.announced = Some(cause.words.clone());
+                problem.announced_ms = now_ms;
                 problem.is_flapping = is_flapping;
                 due.push(Announcement::Begun { problem: key, since_ms: problem.since_ms });
             }
@@ -130,6 +141,7 @@ impl ProblemTracker {
 /// Returns whether operators are e-mailed about a finding.
 pub(super) fn is_announced(finding: &HealthFinding) -> bool {
     finding.severity != NOTICE
+        || is_backup_finding(&finding.code)
         || matches!(finding.code.as_str(), "disk-filling" | "node-replaced" | NOT_OPEN | SWITCHED_OFF)
 }
 
@@ -140,6 +152,7 @@ impl ProblemKey {
             // Any node that happens to lead a group reports these.
             code @ ("gateway-down" | "gateway-slow" | "payments-rejected" | "email-down"
             | "repair-blocked" | "news-old" | "commits-stalled") => (code, None),
+            code if is_backup_finding(code) => (OLD_BACKUP, None),
             code => (code, finding.node.clone()),
         };
         Self { code: code.to_owned(), node, venue: finding.venue }
@@ -262,7 +275,20 @@ mod tests {
     }
 
     #[test]
-    fn only_the_notices_about_a_disk_and_a_dead_node_are_announced() {
+    fn a_missing_backup_is_announced_every_week() {
+        let week = 7 * 24 * 60;
+        let mut timeline = Timeline::default();
+        timeline.pass(week, &status_with("backup-none", "n1", ""));
+        timeline.tracker.resume();
+        timeline.pass(week + 10, &status_with("backup-old", "n1", "")).pass(5, &status_without(&[]));
+        assert_eq!(
+            timeline.announced,
+            ["5 backup-none", "10085 backup-old", "20165 backup-old", "20171 end"]
+        );
+    }
+
+    #[test]
+    fn the_notices_about_a_disk_and_a_dead_node_are_announced_but_not_others() {
         let mut timeline = Timeline::default();
         for code in ["disputes-open", "archive-none", "disk-filling", "node-replaced"] {
             timeline.pass(10, &status_with(code, "n1", ""));

@@ -61,6 +61,9 @@ pub async fn upload_google_pass(
 ) -> Result<String, Problem> {
     let providers = node.outbox().providers();
     let google = providers.wallets.google.as_ref().ok_or_else(|| Problem::new(kinds::WALLET_NOT_OFFERED))?;
+    if node.replica().context().is_restore_unconfirmed() {
+        return Err(Problem::new(kinds::WALLET_FAILED));
+    }
     let ticket = id.ticket;
     let now = timestamp_from_ms(node.replica().clock_ms());
     let failed = |error: WalletError| {

@@ -1,26 +1,25 @@
 //! `marquee cluster remove`: the command for a node that leaves or is lost.
 //!
-//! A stopped node that no quorum needs is removed without a prompt. All other steps need a confirmation.
+//! On a terminal, it asks before any change. A script needs `--yes`, unless it names a single step with `--force` or
+//! `--stolen`, or the node is stopped and nothing can be lost.
 
 mod plan;
 mod steps;
 
-use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use clap::Args;
-use marquee_http::cluster::status_types::{ChangePlanBody, ClusterStatusBody};
+use marquee_http::cluster::status_types::{ChangePlanBody, ClusterStatusBody, PlanStepBody};
 use plan::{RemovalPlan, Step};
 use serde_json::json;
 use steps::StepRunner;
 
 use super::changes::{format_change, submit_change};
 use super::client::{OperatorClient, is_refusal};
-use super::printed_commands::fill_in_config;
 use super::rollback_report::RollbackReport;
 use super::show::ALL_VENUES_LIMIT;
 use super::{ChangeArgs, encode_path_segment, with_client};
-use crate::cli::{CliError, output};
+use crate::cli::{CliError, output, prompt};
 
 /// The refusals of a plain removal that further steps may overcome.
 const RESOLVABLE_REFUSALS: [&str; 5] =
@@ -31,10 +30,10 @@ pub(in crate::cli) struct RemoveArgs {
     /// Node id or name.
     of: String,
     /// Run all steps without asking for confirmation.
-    #[arg(long, conflicts_with_all = ["force", "stolen"])]
+    #[arg(long)]
     yes: bool,
-    /// Confirm that sales that only this box office has are given up.
-    #[arg(long, conflicts_with_all = ["force", "stolen"])]
+    /// Confirm that sales that only this box office has are given up. Required if it owns a venue or an allotment.
+    #[arg(long, conflicts_with = "stolen")]
     accept_loss: bool,
     /// Remove a running node at once, without draining it.
     #[arg(long)]
@@ -51,40 +50,64 @@ pub(super) fn run(args: &RemoveArgs) -> Result<ExitCode, CliError> {
 }
 
 async fn remove(client: &mut OperatorClient, args: &RemoveArgs) -> Result<ExitCode, CliError> {
-    let ChangeArgs { plan: is_plan, asking } = &args.change;
-    let path = format!(
-        "nodes/{}/removal?force={}&stolen={}",
-        encode_path_segment(&args.of),
-        args.force,
-        args.stolen
-    );
-    if args.force || args.stolen {
-        return submit_change(client, ("POST", &path), None, *is_plan, asking.json).await;
-    }
+    let RemoveArgs { of, force, stolen, accept_loss, .. } = args;
+    let node = encode_path_segment(of);
+    let path = format!("nodes/{node}/removal?force={force}&stolen={stolen}&accept_loss={accept_loss}");
     let preview =
         client.request_json::<ChangePlanBody>("POST", &format!("/v1/cluster/{path}&plan=true"), None).await;
-    let refusal = match preview {
-        Ok(_accepted) => None,
-        Err(error) if RESOLVABLE_REFUSALS.iter().any(|code| is_refusal(&error, code)) => Some(error),
-        Err(error) => return Err(error),
+    if *force || *stolen {
+        return remove_at_once(client, &path, &preview?, args).await;
+    }
+    let preview = match preview {
+        Err(error) if !RESOLVABLE_REFUSALS.iter().any(|code| is_refusal(&error, code)) => return Err(error),
+        preview => preview,
     };
     let cluster = client.fetch_status(ALL_VENUES_LIMIT).await?;
-    let plan = RemovalPlan::new(&cluster, &node_id(&cluster, &args.of))
-        .map_err(|advice| fill_in_config(&advice, asking.config.as_deref()));
-    if refusal.is_none() && !args.yes && !args.accept_loss {
-        let result = submit_change(client, ("POST", &path), None, *is_plan, asking.json).await;
-        match plan {
-            Ok(plan) if result.is_ok() => suggest_other_steps(&plan, &cluster),
-            Ok(_plan) => {}
-            Err(advice) => output::notice(&advice),
+    let plan = RemovalPlan::new(&cluster, &node_id(&cluster, of));
+    let losses = preview.as_ref().map(lost_sales).unwrap_or_default();
+    let wants_all_steps =
+        args.yes || *accept_loss || !losses.is_empty() || (prompt::is_interactive() && plan.is_ok());
+    if let Some(preview) = preview.as_ref().ok().filter(|_preview| !wants_all_steps) {
+        let status = remove_at_once(client, &path, preview, args).await?;
+        let advice = plan.map_or_else(|advice| advice, |plan| suggest_other_steps(&plan, &cluster));
+        if !advice.is_empty() {
+            output::notice(&client.options.complete(&advice));
         }
-        return result;
+        return Ok(status);
     }
-    let plan = plan.map_err(|advice| CliError::new(format!("nothing was changed: {advice}")))?;
-    if let Some(refusal) = refusal.filter(|_refusal| plan.steps.is_empty()) {
+    let mut plan = plan.map_err(|advice| CliError::new(format!("nothing was changed: {advice}")))?;
+    if let Some(refusal) = preview.err().filter(|_refusal| plan.steps.is_empty()) {
         return Err(refusal);
     }
-    run_plan(client, &plan, &cluster, args).await
+    plan.risks_loss |= !losses.is_empty();
+    run_plan(client, &plan, losses, &cluster, args).await
+}
+
+/// Sends only the request that removes the node.
+async fn remove_at_once(
+    client: &mut OperatorClient,
+    path: &str,
+    preview: &ChangePlanBody,
+    args: &RemoveArgs,
+) -> Result<ExitCode, CliError> {
+    let ChangeArgs { plan: is_plan, asking } = &args.change;
+    if !is_plan && !args.accept_loss && !lost_sales(preview).is_empty() {
+        show_changes(preview);
+        return Err(CliError::new(
+            "nothing was changed. To give up these sales, repeat the command with --accept-loss",
+        ));
+    }
+    if !is_plan && !args.yes && prompt::is_interactive() {
+        show_changes(preview);
+        if !prompt::ask("Continue?")? {
+            return Err(CliError::new("nothing was changed"));
+        }
+    }
+    submit_change(client, ("POST", path), None, *is_plan, asking.json).await
+}
+
+fn lost_sales(preview: &ChangePlanBody) -> Vec<PlanStepBody> {
+    preview.warnings.iter().filter(|warning| warning.kind == "sales-lost").cloned().collect()
 }
 
 /// Returns the id of a node that the cluster has recognized by its number or name. The status lacks removed nodes.
@@ -95,30 +118,34 @@ fn node_id(cluster: &ClusterStatusBody, name: &str) -> String {
     member.map_or(id, |node| node.id.clone())
 }
 
-fn suggest_other_steps(plan: &RemovalPlan, cluster: &ClusterStatusBody) {
+/// Returns an empty string if no step remains.
+fn suggest_other_steps(plan: &RemovalPlan, cluster: &ClusterStatusBody) -> String {
     let is_left =
         |step: &&Step| **step != Step::Remove && (plan.risks_loss || !matches!(step, Step::WriteOff { .. }));
     let steps: Vec<String> =
         plan.steps.iter().filter(is_left).map(|step| plan.describe(step, cluster).words).collect();
-    if !steps.is_empty() {
-        let flag = if plan.risks_loss { "--accept-loss" } else { "--yes" };
-        output::notice(&format!(
-            "For these further steps, run `marquee cluster remove {} {flag}`:\n  {}",
-            plan.node,
-            steps.join("\n  ")
-        ));
+    if steps.is_empty() {
+        return String::new();
     }
+    let flag = if plan.risks_loss { "--accept-loss" } else { "--yes" };
+    format!(
+        "For these further steps, run `marquee cluster remove {} {flag}`:\n  {}",
+        plan.node,
+        steps.join("\n  ")
+    )
 }
 
+/// `losses` are the warnings about sales that only the node has.
 async fn run_plan(
     client: &mut OperatorClient,
     plan: &RemovalPlan,
+    losses: Vec<PlanStepBody>,
     cluster: &ClusterStatusBody,
     args: &RemoveArgs,
 ) -> Result<ExitCode, CliError> {
     let is_json = args.change.asking.json;
     let mut runner = StepRunner { client, plan, accept_loss: args.accept_loss };
-    let mut change = ChangePlanBody::default();
+    let mut change = ChangePlanBody { warnings: losses, ..ChangePlanBody::default() };
     let mut risks_loss = plan.risks_loss;
     // The cluster checks the steps before the first one changes anything.
     for step in &plan.steps {
@@ -141,7 +168,18 @@ async fn run_plan(
     }
     let flag = if risks_loss || args.accept_loss { " --accept-loss" } else { "" };
     let command = format!("marquee cluster remove {}{flag} --yes", plan.node);
-    confirm(&change, risks_loss, &command, args)?;
+    show_changes(&change);
+    if risks_loss {
+        output::notice(&runner.client.options.complete(&format!(
+            "! Sales that only this box office has are never merged after its removal. If it may return, wait for it, \
+             or run `marquee cluster promote {} --accept-loss`, after which they are merged.",
+            plan.node
+        )));
+    }
+    let is_loss_accepted = args.accept_loss || !risks_loss;
+    if !is_loss_accepted || !(args.yes || prompt::ask("Continue?")?) {
+        return Err(CliError::new(format!("nothing was changed. To make these changes, run `{command}`")));
+    }
     let mut warnings = Vec::new();
     for (step, description) in plan.steps.iter().zip(&change.steps) {
         let result = runner.run(step).await;
@@ -166,13 +204,8 @@ async fn run_plan(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Shows the plan on standard error, and fails unless the operator agrees to it.
-fn confirm(
-    change: &ChangePlanBody,
-    risks_loss: bool,
-    command: &str,
-    args: &RemoveArgs,
-) -> Result<(), CliError> {
+/// Shows a plan on standard error.
+fn show_changes(change: &ChangePlanBody) {
     output::notice("Planned changes:");
     for step in &change.steps {
         output::notice(&format!("  {}", step.words));
@@ -180,25 +213,4 @@ fn confirm(
     for warning in &change.warnings {
         output::notice(&format!("! {}", warning.words));
     }
-    if risks_loss {
-        output::notice(
-            "! Sales that only this box office has are never merged after its removal. If it may return, wait for it, \
-             or use `marquee cluster promote`.",
-        );
-    }
-    let is_loss_accepted = args.accept_loss || !risks_loss;
-    if is_loss_accepted && (args.yes || prompt()?) {
-        return Ok(());
-    }
-    Err(CliError::new(format!("nothing was changed. To make these changes, run `{command}`")))
-}
-
-fn prompt() -> std::io::Result<bool> {
-    if !std::io::stdin().is_terminal() {
-        return Ok(false);
-    }
-    output::notice("Continue? [y/N]");
-    let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer)?;
-    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }

@@ -111,8 +111,8 @@ impl RemovalPlan {
         (!venues.is_empty()).then(|| {
             format!(
                 "\nTo replace the box office, run `marquee cluster token --box-office`, join and start the new \
-                 machine, and run `marquee cluster move {} --to NODE`. For a venue that was assigned, use \
-                 `marquee cluster assign` with --staff-url instead.\n",
+                 machine, and run `marquee cluster move {} --to NODE`. For a venue that was assigned, run the \
+                 command that `marquee cluster status` prints instead.\n",
                 venues.join(" ")
             )
         })

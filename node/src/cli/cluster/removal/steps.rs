@@ -115,7 +115,10 @@ impl StepRunner<'_> {
         // A box office that has come back since the plan was made is refused, so that its sales can be merged.
         let force = plan.is_running;
         let only_if_empty = force && !self.accept_loss;
-        let path = format!("/v1/cluster/nodes/{node}/removal?force={force}&only_if_empty={only_if_empty}");
+        let accept_loss = self.accept_loss;
+        let path = format!(
+            "/v1/cluster/nodes/{node}/removal?force={force}&only_if_empty={only_if_empty}&accept_loss={accept_loss}"
+        );
         let advice = "If a box office hosts a branch, recall its allotments. Then add --accept-loss, which gives up \
                       its branches and pending work";
         let mut deadline = Deadline::new(format!("the removal of {node}"), REMOVAL_TIMEOUT, advice);
@@ -135,7 +138,7 @@ impl StepRunner<'_> {
         })
         .await?;
         let is_obsolete = |warning: &PlanStepBody| {
-            warning.kind == "solo-lost"
+            matches!(warning.kind.as_str(), "solo-lost" | "sales-lost")
                 || warning.group.clone().is_some_and(|group| plan.steps.contains(&Step::Retire { group }))
         };
         Ok(removal.warnings.into_iter().filter(|warning| !is_obsolete(warning)).collect())

@@ -19,6 +19,20 @@ pub(super) struct SlugCodes {
 }
 
 impl CatalogIndex {
+    /// Returns whether an organization has a record or a catalog. It gets a record only with its first change.
+    #[must_use]
+    pub fn has_seller(&self, seller: OrganizationId) -> bool {
+        self.organizations.get(seller).is_some() || self.usage(seller.owner()) != CatalogUsage::default()
+    }
+
+    /// Returns every organization for which [`Self::has_seller`] holds.
+    #[must_use]
+    pub fn sellers(&self) -> BTreeSet<OrganizationId> {
+        let owners = self.usage.keys().map(|owner| OrganizationId::from_owner(*owner));
+        let recorded = self.organizations.all().map(|record| record.id);
+        owners.chain(recorded).filter(|seller| self.has_seller(*seller)).collect()
+    }
+
     /// Returns whether an organization is approved, and has members or a catalog.
     #[must_use]
     pub fn has_storefront(&self, seller: OrganizationId) -> bool {

@@ -1,0 +1,55 @@
+//! Checks that a live installation is backed up, and that a restore was confirmed.
+
+use marquee_cluster::identity::ClusterMembership;
+use marquee_services::cluster::check_backup_age;
+use marquee_state::secret_files::SecretFiles;
+
+use super::Target;
+use super::report::{Finding, Status};
+use crate::backup::is_restore_unconfirmed;
+use crate::cli::serve::is_box_office;
+use crate::health_monitor::{ARCHIVE_LAG_MAX, last_backup_ms};
+use crate::node::system_clock;
+
+pub(super) fn check_backups(target: &Target) -> Vec<Finding> {
+    if is_restore_unconfirmed(target.data_dir()) {
+        return vec![Finding::warning(
+            "this node was restored, and holds back its payments, messages and continuous backup",
+            "if it replaces the old cluster, run `marquee restore confirm`",
+        )];
+    }
+    let settings = &target.settings;
+    let node = target.running();
+    let is_live = target.extended.has_no_gateway
+        || node.is_some_and(|node| node.has_no_gateway)
+        || !settings.cluster.payments.is_test_mode();
+    if !is_live || is_box_office(settings) {
+        return Vec::new();
+    }
+    if settings.cluster.archive.location.is_some() {
+        return vec![match node.map(|node| node.archive_lag).filter(|lag| *lag > ARCHIVE_LAG_MAX) {
+            Some(lag) => Finding::failed(
+                format!("continuous backup has been behind for {} seconds", lag.as_secs()),
+                "search the node's log for `failed to archive`",
+            ),
+            None => Finding::ok("continuous backup is on"),
+        }];
+    }
+    let max_age = settings.storage.backup_max_age;
+    if max_age.is_zero() {
+        return vec![Finding::skipped("storage.backup_max_age turns the check off")];
+    }
+    let last_ms = last_backup_ms(target.data_dir()).max(node.and_then(|node| node.last_backup_ms));
+    let Some(finding) = check_backup_age(last_ms, max_age, system_clock()()) else {
+        return vec![Finding::ok("the last backup is recent")];
+    };
+    // Only a running node learns of the backups that are taken on other nodes.
+    let status = if node.is_none() && has_peers(target) { Status::Warning } else { Status::Failed };
+    vec![Finding::problem(status, finding.words, finding.action)]
+}
+
+fn has_peers(target: &Target) -> bool {
+    let files = SecretFiles::from_settings(&target.settings.storage);
+    let Ok(Some(member)) = ClusterMembership::read_with(target.data_dir(), &files) else { return false };
+    member.peers().iter().any(|(peer, _address)| !member.is_confined_office(*peer))
+}
