@@ -170,7 +170,7 @@ rust() {
 first_level_ledger() {
   LEDGER_LEVEL=0 cargo test --workspace --locked --test ledger -- booking_numbers:: category_renumbering:: gateway_calls:: \
     gateway_updates:: hall_overlaps:: hold_previews:: idempotency:: limits:: occupancy_rules:: order_recovery:: properties:: \
-    takeover:: tampering:: transcripts:: venue_migration:: --skip=mixed_features::
+    office:: takeover:: tampering:: transcripts:: venue_migration:: --skip=mixed_features::
 }
 
 # The node tests log the API responses that they receive, so that these can be validated against the OpenAPI document.

@@ -1,5 +1,7 @@
 //! The shared test fixture: an in-memory ledger and builders for test data.
 
+use std::cell::Cell;
+
 use marquee_ledger::audit::{Report, audit};
 use marquee_ledger::category_counts::SeatCounter;
 use marquee_ledger::change::Change;
@@ -29,7 +31,30 @@ pub(crate) const NEWEST_LEVEL: Level = levels::ASSIGNED_VENUES;
 /// Returns the feature level of a test that names none. `tests/run` repeats the core tests with `LEDGER_LEVEL=0`, because old logs
 /// replay by the rules of that level.
 pub(crate) fn default_level() -> Level {
+    if IS_FIRST_LEVEL.get() {
+        return Level::FIRST;
+    }
     std::env::var("LEDGER_LEVEL").map_or(NEWEST_LEVEL, |level| Level(level.parse().unwrap()))
+}
+
+thread_local! {
+    static IS_FIRST_LEVEL: Cell<bool> = const { Cell::new(false) };
+}
+
+/// While it exists, new ledgers start at feature level 0. For tests of rules that have changed since, or of an upgrade.
+pub(crate) struct FirstLevel;
+
+impl FirstLevel {
+    pub(crate) fn enter() -> Self {
+        IS_FIRST_LEVEL.set(true);
+        Self
+    }
+}
+
+impl Drop for FirstLevel {
+    fn drop(&mut self) {
+        IS_FIRST_LEVEL.set(false);
+    }
 }
 
 /// A ledger, its storage and its clock.
@@ -48,7 +73,6 @@ pub(crate) struct TestLedger {
     pub(crate) guards_counter_sales: bool,
     /// The feature level at which entries are applied.
     pub(crate) level: Level,
-    pub(crate) applied_level: Level,
     /// `None` makes commits cheaper.
     pub(crate) durability: Durability,
 }
@@ -56,10 +80,6 @@ pub(crate) struct TestLedger {
 impl TestLedger {
     pub(crate) fn new() -> Self {
         Self::with_options(Options::default())
-    }
-
-    pub(crate) fn at_level(level: Level) -> Self {
-        Self { level, ..Self::new() }
     }
 
     pub(crate) fn with_options(options: Options) -> Self {
@@ -78,7 +98,6 @@ impl TestLedger {
             writes_to_all,
             guards_counter_sales: true,
             level: default_level(),
-            applied_level: Level::FIRST,
             durability: Durability::Immediate,
         };
         stage.reopen();
@@ -108,8 +127,6 @@ impl TestLedger {
     }
 
     pub(crate) fn with_entry<T>(&mut self, apply: impl FnOnce(&mut LedgerEntry<'_>) -> T) -> T {
-        assert!(self.level >= self.applied_level, "LEVELDROP");
-        self.applied_level = self.level;
         self.index += 1;
         let mut transaction = self.state.begin_write().unwrap();
         transaction.set_durability(self.durability).unwrap();

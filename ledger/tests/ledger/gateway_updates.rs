@@ -5,7 +5,7 @@ use marquee_ledger::order::{GatewayRefundState, Order, OrderStatus};
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal};
 
-use crate::fixture::{self, HALL, PERFORMANCE, TestLedger};
+use crate::fixture::{self, FirstLevel, HALL, PERFORMANCE, TestLedger};
 
 /// Orders two seats for 20.00 and captures the payment if `is_paid`.
 fn ledger_with_order(is_paid: bool) -> (TestLedger, OrderId) {
@@ -43,6 +43,7 @@ fn record_gateway_update(
 
 #[test]
 fn every_event_sequence_ends_in_the_gateways_state() {
+    let _level = FirstLevel::enter();
     use GatewayRefundState::{DisputeLost, DisputeWon, Disputed, RefundFailed, Refunded};
     for (news, refunded, is_blocked) in [
         (&[Refunded][..], 500, false),
@@ -82,6 +83,7 @@ fn gateway_refund_racing_with_a_local_refund_keeps_the_order_balanced() {
 
 #[test]
 fn chargeback_is_capped_at_the_order_balance() {
+    let _level = FirstLevel::enter();
     let (mut stage, order) = ledger_with_order(true);
     record_gateway_update(&mut stage, order, "re_1", 500, GatewayRefundState::Refunded).unwrap();
     record_gateway_update(&mut stage, order, "dp_1", 2_100, GatewayRefundState::DisputeLost).unwrap();
@@ -91,6 +93,7 @@ fn chargeback_is_capped_at_the_order_balance() {
 
 #[test]
 fn lost_dispute_counts_on_the_day_it_was_lost() {
+    let _level = FirstLevel::enter();
     const DAY_MS: u64 = 24 * 3_600_000;
     let (mut stage, order) = ledger_with_order(true);
     let first = (stage.now_ms / DAY_MS) as u32;

@@ -4,7 +4,7 @@ use marquee_ledger::migration::{Cutover, MigrationAction, MoveDecision};
 use marquee_ledger::{Command, ExtendedCommand, ExtendedOutcome, Refusal};
 use marquee_schema::Level;
 
-use crate::fixture::{TestLedger, VENUE};
+use crate::fixture::{FirstLevel, TestLedger, VENUE};
 use crate::migration_coordinator::{TestCoordinator, cutover_command, migration_command};
 use crate::venue_migration::{buy, ledger_on_sale};
 
@@ -34,6 +34,7 @@ fn frozen_source(decision: Option<MoveDecision>) -> (TestLedger, Cutover) {
 
 #[test]
 fn a_canceled_move_is_never_handed_over() {
+    let _level = FirstLevel::enter();
     let (mut source, cutover) = frozen_source(Some(MoveDecision::Pending));
     assert_eq!(decide(&mut source, MoveDecision::Cancel), Some(MoveDecision::Cancel));
     assert_eq!(decide(&mut source, MoveDecision::HandOver(cutover.departure)), Some(MoveDecision::Cancel));
@@ -44,6 +45,7 @@ fn a_canceled_move_is_never_handed_over() {
 
 #[test]
 fn a_handover_cannot_be_canceled_even_in_a_later_attempt() {
+    let _level = FirstLevel::enter();
     let (mut source, cutover) = frozen_source(Some(MoveDecision::Pending));
     let handover = MoveDecision::HandOver(cutover.departure);
     assert_eq!(decide(&mut source, handover), Some(handover));
@@ -56,6 +58,7 @@ fn a_handover_cannot_be_canceled_even_in_a_later_attempt() {
 
 #[test]
 fn a_venue_that_was_frozen_without_a_decision_cannot_be_resumed() {
+    let _level = FirstLevel::enter();
     let (mut source, _cutover) = frozen_source(None);
     assert_eq!(decide(&mut source, MoveDecision::Pending), None);
     assert_eq!(decide(&mut source, MoveDecision::Cancel), None);
@@ -63,6 +66,7 @@ fn a_venue_that_was_frozen_without_a_decision_cannot_be_resumed() {
 
 #[test]
 fn taking_a_venue_back_pauses_its_online_sales() {
+    let _level = FirstLevel::enter();
     let (mut source, cutover) = frozen_source(Some(MoveDecision::Pending));
     let departure = cutover.departure;
     let takeover = Cutover { lost_after: Some(departure.counter), ..cutover };

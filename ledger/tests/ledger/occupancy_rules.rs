@@ -6,7 +6,7 @@ use marquee_ledger::order::{Buyer, OrderStatus};
 use marquee_ledger::terms::{HallOccupancy, RefundPolicy, Rescheduling, Terms};
 use marquee_ledger::{AccountId, Command, HoldId, OrderId, Outcome, Refusal};
 
-use crate::fixture::{self, HALL, PERFORMANCE, SHOW_START_MS, START_MS, TestLedger};
+use crate::fixture::{self, FirstLevel, HALL, PERFORMANCE, SHOW_START_MS, START_MS, TestLedger};
 
 const HOUR_MS: u64 = 3_600_000;
 const SHOW_END_MS: u64 = SHOW_START_MS + 2 * HOUR_MS;
@@ -137,6 +137,7 @@ fn refunds_round_half_a_cent_up() {
 
 #[test]
 fn others_cannot_use_up_an_accounts_limit_with_its_email_address() {
+    let _level = FirstLevel::enter();
     let account = AccountId::from_parts(1, 3, 4);
     let fan = Buyer { account: Some(account), ..fixture::guest_buyer("fan") };
     for (occupancy, fans) in

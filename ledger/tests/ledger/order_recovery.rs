@@ -6,7 +6,7 @@ use marquee_ledger::order::{Order, OrderStatus, RefundStatus};
 use marquee_ledger::sales_totals::UtcOffsets;
 use marquee_ledger::{Command, OrderId, Outcome, Refusal};
 
-use crate::fixture::{self, HALL, PERFORMANCE, TestLedger};
+use crate::fixture::{self, FirstLevel, HALL, PERFORMANCE, TestLedger};
 
 fn ledger_on_sale() -> TestLedger {
     let mut stage = TestLedger::new();
@@ -109,6 +109,7 @@ fn unpaid_order_is_not_charged_but_accepts_a_late_payment() {
 
 #[test]
 fn restored_order_counts_on_the_day_it_was_paid() {
+    let _level = FirstLevel::enter();
     const DAY_MS: u64 = 24 * 3_600_000;
     for (keeps_day, sold_on) in [(true, 0), (false, 2)] {
         let (mut parted, mut right) = (ledger_on_sale(), ledger_on_sale());

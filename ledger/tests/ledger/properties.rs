@@ -369,15 +369,15 @@ fn to_model_status(status: &RefundStatus) -> ModelRefundStatus {
         RefundStatus::Requested => ModelRefundStatus::Asked,
         RefundStatus::Settled => ModelRefundStatus::Paid,
         RefundStatus::Failed { .. } => ModelRefundStatus::Failed,
+        RefundStatus::Unpaid { .. } => ModelRefundStatus::Owed,
         RefundStatus::AtGateway { .. } => {
             unreachable!("no generated action creates a gateway refund or dispute")
         }
         RefundStatus::Held
-        | RefundStatus::Unpaid { .. }
         | RefundStatus::Retried
         | RefundStatus::Dropped
         | RefundStatus::PaidOtherwise
-        | RefundStatus::WrittenOff => unreachable!("this test runs below feature level 9"),
+        | RefundStatus::WrittenOff => unreachable!("no generated action opens a dispute or settles a debt"),
     }
 }
 

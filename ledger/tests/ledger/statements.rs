@@ -8,7 +8,7 @@ use marquee_ledger::commerce::{
 };
 use marquee_ledger::{ExtendedCommand, ExtendedRefusal, Money, OrganizationId, levels};
 
-use crate::fixture::{START_MS, TestLedger, VENUE};
+use crate::fixture::{FirstLevel, START_MS, TestLedger, VENUE};
 
 const SELLER: OrganizationId = OrganizationId(1);
 
@@ -93,6 +93,7 @@ fn an_impossible_entry_changes_nothing() {
 
 #[test]
 fn a_host_does_not_occupy_its_guests_reference() {
+    let _level = FirstLevel::enter();
     let mut ledger = TestLedger::new();
     let payment =
         |reference: &str| with_fee(reference, StatementItemKind::HostPayment(OrganizationId(2)), 500);

@@ -10,7 +10,7 @@ use marquee_ledger::migration::{
 use marquee_ledger::order::{GatewayRefundState, Order, OrderStatus, RefundId, RefundStatus};
 use marquee_ledger::{AccountId, Command, FatalError, OrderId, Outcome, Refusal};
 
-use crate::fixture::{self, HALL, PERFORMANCE, TestLedger, VENUE};
+use crate::fixture::{self, FirstLevel, HALL, PERFORMANCE, TestLedger, VENUE};
 use crate::migration_coordinator::{self, migration_command};
 
 const EPOCH: u64 = 1;
@@ -203,6 +203,7 @@ fn conflict_is_refunded_at_the_source_and_adopted_as_cancelled() {
 
 #[test]
 fn a_failed_refund_of_a_conflict_is_retried_or_moves_to_the_new_owner() {
+    let _level = FirstLevel::enter();
     let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
     [from.level, to.level] = [marquee_ledger::levels::AFTER_SALES; 2];
     let base = take_over(&from, &mut to);
@@ -226,6 +227,7 @@ fn a_failed_refund_of_a_conflict_is_retried_or_moves_to_the_new_owner() {
 
 #[test]
 fn the_rest_of_an_unconfirmed_refund_is_never_sent() {
+    let _level = FirstLevel::enter();
     for act in [GatewayRefundState::Refunded, GatewayRefundState::DisputeLost] {
         let (mut from, mut to) = (ledger_on_sale(), TestLedger::new());
         [from.level, to.level] = [marquee_ledger::levels::TRANSACTIONS; 2];

@@ -42,3 +42,14 @@ fn released_levels_keep_their_hashes() {
     }
     assert!(hashes == PINNED, "the hashes are now:\n{hashes}");
 }
+
+#[test]
+fn findseeds() {
+    for level in [12, 19, 22].map(Level) {
+        let found: Vec<u64> = (1..120)
+            .step_by(2)
+            .filter(|seed| format!("{:?}", run(*seed, level).log).contains("RecoverRefunds"))
+            .collect();
+        eprintln!("{level} {found:?}");
+    }
+}

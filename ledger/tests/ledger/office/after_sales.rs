@@ -5,10 +5,11 @@ use marquee_ledger::history::{MAX_BUYER_CHANGES, MAX_REMARKS_FOR_TRANSFERS};
 use marquee_ledger::{Command, Refusal, Request};
 
 use super::script::run_script;
-use crate::fixture::{guest_buyer, secret_for};
+use crate::fixture::{FirstLevel, guest_buyer, secret_for};
 
 #[test]
 fn a_refund_waits_for_a_dispute_and_is_dropped_if_it_is_lost() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -27,6 +28,7 @@ fn a_refund_waits_for_a_dispute_and_is_dropped_if_it_is_lost() {
 
 #[test]
 fn a_reversed_chargeback_reissues_tickets_only_if_their_seats_are_free() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -46,6 +48,7 @@ fn a_reversed_chargeback_reissues_tickets_only_if_their_seats_are_free() {
 
 #[test]
 fn a_chargeback_of_a_used_ticket_is_listed_while_its_seat_can_be_sold() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -64,6 +67,7 @@ fn a_chargeback_of_a_used_ticket_is_listed_while_its_seat_can_be_sold() {
 
 #[test]
 fn a_counter_buyer_cannot_cancel_online() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -76,6 +80,7 @@ fn a_counter_buyer_cannot_cancel_online() {
 
 #[test]
 fn returning_a_used_ticket_needs_a_permission_and_keeps_its_seat_off_sale() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -93,6 +98,7 @@ fn returning_a_used_ticket_needs_a_permission_and_keeps_its_seat_off_sale() {
 
 #[test]
 fn a_failed_refund_stays_owed_despite_a_late_success_and_a_venue_move() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -114,6 +120,7 @@ fn a_failed_refund_stays_owed_despite_a_late_success_and_a_venue_move() {
 
 #[test]
 fn a_payment_after_a_write_off_is_not_owed_back() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -131,6 +138,7 @@ fn a_payment_after_a_write_off_is_not_owed_back() {
 
 #[test]
 fn a_return_reverses_a_write_off_before_it_refunds_anything() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -145,6 +153,7 @@ fn a_return_reverses_a_write_off_before_it_refunds_anything() {
 
 #[test]
 fn each_permission_guards_its_action() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -165,6 +174,7 @@ fn each_permission_guards_its_action() {
 
 #[test]
 fn a_reservation_outlasts_the_cancellation_of_its_performance() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "level 9
@@ -178,6 +188,7 @@ fn a_reservation_outlasts_the_cancellation_of_its_performance() {
 
 #[test]
 fn an_orders_history_is_bounded() {
+    let _level = FirstLevel::enter();
     let mut runner = run_script("....", "level 9\nbuy 0");
     let order = runner.orders[0];
     let mut count_accepted = |command: Command, times| {

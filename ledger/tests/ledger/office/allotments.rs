@@ -8,6 +8,7 @@ use marquee_ledger::office::OfficeCommand;
 use marquee_ledger::office::allotment::{AllotmentCommand, BranchRequest, CounterSale, SalesLogEntry};
 
 use super::script::{ScriptRunner, continue_script, run_script};
+use crate::fixture::FirstLevel;
 use crate::fixture::PERFORMANCE;
 use crate::migration_coordinator::migration_command;
 
@@ -85,6 +86,7 @@ fn a_voided_seat_returns_to_the_venue() {
 
 #[test]
 fn a_sale_that_both_sides_paid_back_leaves_a_bad_debt() {
+    let _level = FirstLevel::enter();
     let runner = run_script(
         "....",
         "
@@ -214,6 +216,7 @@ fn sale_from_a_seized_allotment_gets_its_seats_or_is_a_clash() {
 
 #[test]
 fn used_sale_of_seized_seats_is_a_clash_after_the_performance_is_cancelled() {
+    let _level = FirstLevel::enter();
     // Order 0 shares its seat with order 2. Order 1 is unused, so it is never a clash.
     let resold = "seize 0 \n buy 0 \n enter 2";
     for (level, meanwhile, clashes) in [(9, resold, 1), (8, resold, 0), (9, "recall 0", 0)] {
@@ -334,6 +337,7 @@ fn random_step_order_never_double_sells_or_loses_a_sale() {
 
 #[test]
 fn voiding_a_used_or_cancelled_order_is_a_clash() {
+    let _level = FirstLevel::enter();
     run_script(
         "..",
         "
@@ -386,6 +390,7 @@ fn a_sale_that_was_reported_after_a_takeover_can_be_kept() {
 
 #[test]
 fn void_of_a_partly_returned_sale_reverses_each_tender_once() {
+    let _level = FirstLevel::enter();
     let mut house = ScriptRunner::new("..");
     for ledger in [&mut house.venue, &mut house.away] {
         ledger.level = marquee_ledger::levels::EXACT_VOIDS;

@@ -1,6 +1,7 @@
 //! Ticket scans and door rules.
 
 use super::script::run_script;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn ticket_admits_once_across_all_gates() {
@@ -77,6 +78,7 @@ fn door_rules_restrict_time_gate_and_entry_count() {
 
 #[test]
 fn door_and_till_stay_open_until_two_hours_after_a_festival() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "
@@ -100,6 +102,7 @@ fn door_and_till_stay_open_until_two_hours_after_a_festival() {
 
 #[test]
 fn stored_closing_and_unknown_end_count_from_the_start() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "
@@ -123,6 +126,7 @@ fn stored_closing_and_unknown_end_count_from_the_start() {
 
 #[test]
 fn daily_rule_admits_once_on_each_day() {
+    let _level = FirstLevel::enter();
     run_script(
         "..",
         "
@@ -156,6 +160,7 @@ fn daily_rule_admits_once_on_each_day() {
 
 #[test]
 fn undone_scan_stays_visible_and_leaves_the_ticket_unused() {
+    let _level = FirstLevel::enter();
     run_script(
         "..",
         "
@@ -210,6 +215,7 @@ fn offline_entries_are_recorded_with_any_denial_reason() {
 
 #[test]
 fn entry_on_an_unreported_sale_is_a_conflict_while_its_allotment_is_seized() {
+    let _level = FirstLevel::enter();
     run_script(
         "....",
         "

@@ -18,7 +18,7 @@ use marquee_ledger::{Command, Level, Order, VenueId, levels};
 use marquee_schema::Stored;
 
 use super::script::{ScriptRunner, continue_script, run_script};
-use crate::fixture::{PERFORMANCE, VENUE, default_terms};
+use crate::fixture::{FirstLevel, PERFORMANCE, VENUE, default_terms};
 
 /// A ticket costs 1,000 + 7 % = 1,070, an order 100 + 7 % = 107 more, and a program 300 + 19 % = 357.
 fn taxed_house() -> ScriptRunner {
@@ -72,6 +72,7 @@ fn balances<const N: usize>(house: &ScriptRunner, accounts: [Account; N]) -> [i6
 
 #[test]
 fn till_sells_lines_and_returns_the_extras_with_the_last_ticket() {
+    let _level = FirstLevel::enter();
     let house = continue_script(
         taxed_house(),
         "
@@ -99,6 +100,7 @@ fn till_sells_lines_and_returns_the_extras_with_the_last_ticket() {
 
 #[test]
 fn payout_after_a_canceled_performance_reverses_its_tax() {
+    let _level = FirstLevel::enter();
     for script in [
         "level 15 \n return 0.1 => #3 -1070 \n call-off \n return 0 => #4 -1584",
         "call-off \n level 15 \n return 0 => #3 -2654",
@@ -118,6 +120,7 @@ fn payout_after_a_canceled_performance_reverses_its_tax() {
 
 #[test]
 fn journal_follows_the_drawer_even_if_it_was_opened_before_the_upgrade() {
+    let _level = FirstLevel::enter();
     let accounts = [Account::Cash, Account::CashInTransit, Account::DrawerDifferences];
     for (level, float) in [(15, 5_000), (12, 0)] {
         let script = format!(
@@ -133,6 +136,7 @@ fn journal_follows_the_drawer_even_if_it_was_opened_before_the_upgrade() {
 
 #[test]
 fn limited_code_counts_at_the_venue_and_is_unknown_at_a_branch() {
+    let _level = FirstLevel::enter();
     let mut house = taxed_house();
     let code = PromoCode {
         reduction: Some(Reduction::Percent(Percent(500_000))),
@@ -178,6 +182,7 @@ fn limited_code_counts_at_the_venue_and_is_unknown_at_a_branch() {
 
 #[test]
 fn split_payment_refunds_the_card_first_and_awaits_only_the_card_part() {
+    let _level = FirstLevel::enter();
     run_script(
         "......",
         "
@@ -210,6 +215,7 @@ fn split_payment_refunds_the_card_first_and_awaits_only_the_card_part() {
 
 #[test]
 fn cash_rounding_changes_the_drawer_but_not_the_order() {
+    let _level = FirstLevel::enter();
     let house = run_script(
         "......",
         "
@@ -237,6 +243,7 @@ fn cash_rounding_changes_the_drawer_but_not_the_order() {
 
 #[test]
 fn venue_books_a_branchs_lines_and_payments_without_repricing() {
+    let _level = FirstLevel::enter();
     report_branch_sales(taxed_house());
     report_branch_sales(continue_script(taxed_house(), "level 15"));
 }
@@ -280,6 +287,7 @@ fn report_branch_sales(house: ScriptRunner) {
 
 #[test]
 fn plain_branch_sale_can_be_reported_to_a_venue_at_an_older_level() {
+    let _level = FirstLevel::enter();
     let house = run_script(
         "......",
         "

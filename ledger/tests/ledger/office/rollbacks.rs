@@ -8,7 +8,7 @@ use marquee_ledger::{
 };
 
 use super::script::{ScriptRunner, continue_script, run_script};
-use crate::fixture::{VENUE, secret_for};
+use crate::fixture::{FirstLevel, VENUE, secret_for};
 use crate::rollbacks::{is_lost, roll_back};
 
 #[test]
@@ -64,6 +64,7 @@ fn branch_stops_selling_and_its_unreported_ids_are_lost_once_the_allotment_close
 
 #[test]
 fn restored_branch_sells_only_allotments_made_after_the_restore() {
+    let _level = FirstLevel::enter();
     for (level, outcome) in [(levels::PEOPLE, "ok"), (levels::BRANCH_RECOVERY, "SeatsTaken")] {
         let mut house = run_script("....", "allot 0,1");
         house.away.level = level;
@@ -100,6 +101,7 @@ fn next_entry(number: u32) -> ExtendedOutcome {
 
 #[test]
 fn recovered_sales_of_a_reclaimed_allotment_get_their_seats_or_clash() {
+    let _level = FirstLevel::enter();
     let log = surviving_log("branch resell 1 \n branch resell 2 \n branch void 0");
     let mut house =
         continue_script(run_script("....", BEFORE_BACKUP), "branch relinquish 0 \n reclaim 0 \n buy 2");
@@ -112,6 +114,7 @@ fn recovered_sales_of_a_reclaimed_allotment_get_their_seats_or_clash() {
 
 #[test]
 fn recovered_sale_is_booked_although_the_restored_branch_used_its_entry_number() {
+    let _level = FirstLevel::enter();
     let log = surviving_log("branch resell 1");
     let mut house = continue_script(run_script("....", BEFORE_BACKUP), "branch void 0 \n report 0 => has 2");
     assert_eq!(recover(&mut house, 0, &log[..1]), Ok(next_entry(1)));
@@ -121,6 +124,7 @@ fn recovered_sale_is_booked_although_the_restored_branch_used_its_entry_number()
 
 #[test]
 fn recovered_sale_is_rejected_if_another_sale_has_its_order_id() {
+    let _level = FirstLevel::enter();
     let mut log = surviving_log("branch resell 1");
     let SalesLogEntry::Sold(sale) = &mut log[1] else { panic!("not a sale") };
     sale.secret = secret_for("survivor");

@@ -1,6 +1,7 @@
 //! Till sessions, sales, returns and reservations.
 
 use super::script::run_script;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn session_totals_add_up_and_receipt_numbers_continue() {
@@ -58,6 +59,7 @@ fn exchanges_are_atomic_and_refunds_use_the_original_method() {
 
 #[test]
 fn card_is_refunded_only_what_it_paid() {
+    let _level = FirstLevel::enter();
     run_script(
         "...,",
         "
@@ -109,6 +111,7 @@ fn clock_correction_does_not_shift_reservation_expiry() {
 
 #[test]
 fn counter_sales_and_reservations_leave_the_online_funnel_at_level_11() {
+    let _level = FirstLevel::enter();
     for (level, funnel) in [(10, "(4, 3)"), (11, "(1, 1)")] {
         run_script(
             "....",

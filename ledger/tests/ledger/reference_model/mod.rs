@@ -191,7 +191,10 @@ pub(crate) struct TransferState {
 pub(crate) enum ModelRefundStatus {
     Asked,
     Paid,
+    /// Below feature level 9, the amount becomes refundable again.
     Failed,
+    /// It has failed, and stays owed until staff settle it.
+    Owed,
 }
 
 pub(crate) struct ReferenceModel {
@@ -204,6 +207,10 @@ pub(crate) struct ReferenceModel {
     withheld: u32,
     called_off: bool,
     orders_treated: usize,
+}
+
+fn has_after_sales() -> bool {
+    crate::fixture::default_level() >= marquee_ledger::levels::AFTER_SALES
 }
 
 impl ModelOrder {
@@ -386,7 +393,12 @@ impl ReferenceModel {
             TestAction::RefundSettled { order, refund, paid } => {
                 self.order(*order)?;
                 let refund = self.orders[*order].refunds.get_mut(*refund).ok_or(65u16)?;
-                refund.1 = if *paid { ModelRefundStatus::Paid } else { ModelRefundStatus::Failed };
+                refund.1 = match (refund.1, *paid) {
+                    (ModelRefundStatus::Owed, _) => ModelRefundStatus::Owed,
+                    (_, true) => ModelRefundStatus::Paid,
+                    (_, false) if has_after_sales() => ModelRefundStatus::Owed,
+                    (_, false) => ModelRefundStatus::Failed,
+                };
                 Ok(ExpectedResponse::Done)
             }
             TestAction::Offer { order, ticket, .. } => self.apply_transfer_step(*order, *ticket, |hands| {

@@ -1,9 +1,11 @@
 //! Changing an order's buyer, and the audit remarks stored with an order.
 
 use super::script::run_transcript;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn changing_the_buyer_reissues_the_tickets_and_invalidates_old_codes() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ....
@@ -75,6 +77,7 @@ fn changing_the_buyer_updates_the_account_index_and_ticket_limit() {
 
 #[test]
 fn cancellation_without_a_refund_is_recorded_as_a_remark() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ...

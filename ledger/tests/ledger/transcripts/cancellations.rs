@@ -1,6 +1,7 @@
 //! Ticket cancellations and goodwill refunds.
 
 use super::script::run_transcript;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn refund_policy_determines_the_buyers_refund() {
@@ -62,6 +63,7 @@ fn postponing_extends_the_cancellation_deadline() {
 
 #[test]
 fn refunds_never_exceed_the_payment() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ....

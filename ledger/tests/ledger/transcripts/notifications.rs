@@ -1,6 +1,7 @@
 //! Customer notifications and webhook events.
 
 use super::script::run_transcript;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn buyer_with_a_language_is_notified_once_per_event() {
@@ -100,6 +101,7 @@ fn webhooks_get_events_for_all_orders_and_the_performance() {
 
 #[test]
 fn transfer_recipients_are_notified() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall .....

@@ -1,6 +1,7 @@
 //! Payment and refund results that arrive early, late, twice or never.
 
 use super::script::run_transcript;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn duplicate_and_stale_payment_results_are_ignored() {
@@ -139,6 +140,7 @@ fn declining_an_expired_order_removes_its_charge_task() {
 
 #[test]
 fn capture_of_a_wrong_amount_is_refunded_in_full() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ...
@@ -167,6 +169,7 @@ fn capture_of_a_wrong_amount_is_refunded_in_full() {
 
 #[test]
 fn settled_refund_can_fail_and_then_succeed() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ...

@@ -1,6 +1,7 @@
 //! Holds, orders, ticket limits and ticket transfers.
 
 use super::script::run_transcript;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn a_purchase_and_its_cancellation() {
@@ -208,6 +209,7 @@ fn ordering_extends_the_hold_for_the_payment() {
 
 #[test]
 fn free_order_is_booked_immediately() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ... area:2
@@ -269,6 +271,7 @@ fn tickets_per_customer_are_limited() {
 
 #[test]
 fn ticket_limit_counts_survive_anonymization_and_late_payments() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ......
@@ -331,6 +334,7 @@ fn anonymized_order_paid_late_counts_toward_no_limit() {
 
 #[test]
 fn ticket_is_transferred_when_the_offer_is_accepted() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ...
@@ -424,6 +428,7 @@ fn transfer_is_indexed_for_the_recipient_and_can_return_to_the_buyer() {
 
 #[test]
 fn anonymizing_one_account_keeps_other_holders_tickets() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ...

@@ -1,9 +1,11 @@
 //! Incrementally maintained sales totals. The audit after each command recomputes them from the orders.
 
 use super::script::run_transcript;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn sales_are_counted_by_day_and_price_type() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > count 5
@@ -155,6 +157,7 @@ fn unfulfilled_order_is_not_counted_as_a_sale() {
 
 #[test]
 fn turnover_migrates_with_its_venue() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ..

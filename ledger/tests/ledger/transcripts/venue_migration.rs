@@ -1,9 +1,11 @@
 //! Migrating a venue to a second ledger.
 
 use super::script::run_transcript;
+use crate::fixture::FirstLevel;
 
 #[test]
 fn venue_migrates_while_sales_continue() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall .... area:2
@@ -93,6 +95,7 @@ fn holds_of_a_frozen_venue_expire_at_the_destination() {
 
 #[test]
 fn aborted_migration_can_be_retried_at_a_new_epoch() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ....
@@ -142,6 +145,7 @@ fn aborted_migration_can_be_retried_at_a_new_epoch() {
 
 #[test]
 fn refunds_of_a_cancelled_performance_continue_after_a_migration() {
+    let _level = FirstLevel::enter();
     run_transcript(
         "
         > hall ....
