@@ -592,7 +592,7 @@ async fn record_start_seen(belonging: Arc<ClusterMembership>, membership: Member
     }
 }
 
-/// Tells the membership protocol which nodes the directory lists as box offices. Runs until dropped.
+/// Registers the directory's box offices with the membership protocol. Runs until dropped.
 pub async fn follow_box_offices(membership: Membership, views: Arc<SharedDirectoryView>) {
     let mut changes = views.subscribe();
     loop {

@@ -305,7 +305,7 @@ impl FeedTask {
     }
 
     /// Sends a message to `fanout` full nodes, which forward it, and to as many box offices. The other box offices
-    /// get it from their next comparison with a full node.
+    /// get it by comparison with a full node, which covers ephemeral objects only every few seconds.
     fn fan_out(&mut self, message: &FeedMessage, except: &[NodeId]) {
         let payload = encode(message);
         let members = self.gossip.members();

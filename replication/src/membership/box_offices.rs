@@ -10,7 +10,7 @@
 //!   refutes the suspicion. If box offices are the majority, foca rarely probes or gossips with a full node, so the
 //!   full nodes also ping each other, and send each other a copy of the gossip for box offices.
 //!
-//! A peer that this node hears from is alive, whatever other nodes claim.
+//! A peer whose datagrams arrive is alive, whatever other nodes claim.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -39,7 +39,7 @@ pub(super) struct DirectPings {
 }
 
 struct Contact {
-    heard_at: Instant,
+    last_seen_at: Instant,
     silence_timeout: Duration,
 }
 
@@ -47,7 +47,7 @@ impl DirectPings {
     /// Does not count this time, in which this node could not run, as silence.
     pub(super) fn discount_stall(&mut self, stall: Duration) {
         for contact in self.peers.values_mut() {
-            contact.heard_at = Instant::now().min(contact.heard_at + stall);
+            contact.last_seen_at = Instant::now().min(contact.last_seen_at + stall);
         }
     }
 
@@ -64,22 +64,16 @@ impl MembershipTask {
         }
         let is_distant = self.wan && self.outside.round_trip(peer).is_some_and(|time| time > ROUND_TRIP_MAX);
         let silence_timeout = if is_distant { DISTANT_SILENCE_TIMEOUT } else { SILENCE_TIMEOUT };
-        self.direct.peers.insert(peer, Contact { heard_at: Instant::now(), silence_timeout });
+        self.direct.peers.insert(peer, Contact { last_seen_at: Instant::now(), silence_timeout });
     }
 
     /// Runs a ping round on a box office.
-    pub(super) fn ping_full_nodes(&mut self, now: Instant) {
+    pub(super) fn run_box_office_round(&mut self, now: Instant) {
         let mut full_nodes: BTreeMap<NodeId, MemberIdentity> = BTreeMap::new();
         let seeds = self.seeds.iter().map(|(node, address)| MemberIdentity::from_address(*node, *address));
         for identity in seeds.chain(self.foca.iter_membership_state().map(|member| member.id().clone())) {
             if self.is_pinged_directly(identity.node) {
                 full_nodes.insert(identity.node, identity);
-            }
-        }
-        // A full node that this one has only been told about gets the same time to respond.
-        for node in self.active_members().collect::<Vec<_>>() {
-            if !self.direct.peers.contains_key(&node) {
-                self.record_contact(node);
             }
         }
         let responded_before = self.update_verdicts(now);
@@ -94,7 +88,7 @@ impl MembershipTask {
     }
 
     /// Runs a ping round on a full node.
-    pub(super) fn ping_box_offices(&mut self, now: Instant) {
+    pub(super) fn run_full_node_round(&mut self, now: Instant) {
         if self.outside.box_offices.is_empty() {
             return;
         }
@@ -111,7 +105,7 @@ impl MembershipTask {
                 continue;
             }
             // A box office pings by itself, so it needs a ping only after one of its own was lost.
-            let is_overdue = |contact: &Contact| now > contact.heard_at + PING_INTERVAL * 3 / 2;
+            let is_overdue = |contact: &Contact| now > contact.last_seen_at + PING_INTERVAL * 3 / 2;
             let needs_ping =
                 !self.outside.is_box_office(peer) || self.direct.peers.get(&peer).is_some_and(is_overdue);
             if needs_ping && member.state() != State::Down {
@@ -152,14 +146,25 @@ impl MembershipTask {
         }
     }
 
+    /// Starts the clock for each member that has sent nothing yet, and stops it for those that are no longer pinged.
+    fn update_contacts(&mut self) {
+        let mut peers = std::mem::take(&mut self.direct.peers);
+        peers.retain(|peer, _contact| self.is_pinged_directly(*peer));
+        self.direct.peers = peers;
+        for node in self.active_members().collect::<Vec<_>>() {
+            if !self.direct.peers.contains_key(&node) {
+                self.record_contact(node);
+            }
+        }
+    }
+
     /// Judges each peer by its silence, and returns those that were responding in the previous round.
     fn update_verdicts(&mut self, now: Instant) -> BTreeSet<NodeId> {
+        self.update_contacts();
         let patience = suspicion_timeout(self.wan, self.set_for);
         let mut verdicts = BTreeMap::new();
-        for (peer, contact) in
-            self.direct.peers.iter().filter(|(peer, _contact)| self.is_pinged_directly(**peer))
-        {
-            let verdict = match now.checked_duration_since(contact.heard_at + contact.silence_timeout) {
+        for (peer, contact) in &self.direct.peers {
+            let verdict = match now.checked_duration_since(contact.last_seen_at + contact.silence_timeout) {
                 None => Liveness::Alive,
                 Some(overdue) if overdue < patience => Liveness::Suspect,
                 Some(_overdue) => Liveness::Down,

@@ -166,17 +166,19 @@ impl MembershipTask {
             }
             if ask_at <= now {
                 // Retry sooner while there are no peers.
-                ask_at = now + if self.send_summary() { ANTI_ENTROPY_INTERVAL } else { ANNOUNCE_INTERVAL };
+                ask_at =
+                    now + if self.foca.num_members() > 0 { ANTI_ENTROPY_INTERVAL } else { ANNOUNCE_INTERVAL };
+                self.send_summary();
                 self.contact_unmet_seed();
             }
             if ping_at <= now {
                 ping_at = now + PING_INTERVAL;
                 self.pings += 1;
                 if self.is_box_office() {
-                    self.ping_full_nodes(now);
+                    self.run_box_office_round(now);
                 } else {
                     self.probe_neighbors(now);
-                    self.ping_box_offices(now);
+                    self.run_full_node_round(now);
                 }
             }
             if compare_at <= now {
@@ -300,17 +302,16 @@ impl MembershipTask {
         }
     }
 
-    /// Sends a summary of the member list to a random full node. Returns `false` if there is none.
-    fn send_summary(&mut self) -> bool {
+    /// Sends a summary of the member list to a random full node, if there is one.
+    fn send_summary(&mut self) {
         let peers: Vec<NodeId> =
             self.active_members().filter(|peer| !self.outside.is_box_office(*peer)).collect();
         if peers.is_empty() {
-            return false;
+            return;
         }
         let peer = peers[self.random.random_range(0..peers.len())];
         let summary = anti_entropy::summarize_members(self.all_members().iter()).encode();
         self.outside.send(peer, SUMMARY_MESSAGE_TAG, &summary);
-        true
     }
 
     /// Returns all members, including this node, which foca's list omits.
@@ -372,7 +373,7 @@ impl MembershipTask {
         }
     }
 
-    /// Tells a peer that this node is alive. The peer responds with some of its members.
+    /// Announces this node to a peer, which responds with some of its members.
     pub(super) fn announce_to(&mut self, peer: MemberIdentity) {
         let result = self.foca.announce(peer, &mut self.outside);
         self.log_error(result);

@@ -162,6 +162,23 @@ async fn a_server_ignores_the_verdicts_of_box_offices_that_probe_each_other() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn upgraded_box_offices_stay_up_beside_full_nodes_of_the_previous_release() {
+    for (full_nodes, observers) in [(1, &[1, 4][..]), (3, &[1, 2, 3, 4])] {
+        let chain = Chain::start_with(full_nodes, |node| node != 1).await;
+        chain.assert_stays_up(30, observers, 0).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_restarted_server_notices_a_box_office_that_failed_meanwhile() {
+    let mut chain = Chain::start(1).await;
+    cut(&chain.network, 2, [1]);
+    chain.start_node(1, 2, true);
+    sleep(Duration::from_secs(5)).await;
+    assert!(member_liveness(&chain.nodes[&1]).get(&2).is_none_or(|state| !state.is_active()));
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_change_reaches_full_nodes_at_once_and_box_offices_within_two_seconds() {
     let chain = Chain::start(3).await;
     become_leader(&chain.nodes[&1]);

@@ -1,7 +1,7 @@
 //! A script with thirty box offices, each behind its venue's router.
 //!
-//! While links lose packets and full nodes restart or lose a link, no node may consider a connected box office down.
-//! Every node must notice a disconnected one in time, and so must that box office itself.
+//! While links lose packets and full nodes restart or lose a link, no full node may consider a connected box office down.
+//! Every full node must notice a disconnected one in time, and so must that box office itself.
 
 use std::time::Duration;
 
@@ -55,7 +55,8 @@ pub(in crate::cluster) fn keep_chain_connected(world: &mut World) -> Option<()> 
         }
     }
     watch(world, 2_000, Some(office))?;
-    watch(world, 2_000, None)
+    watch(world, 2_000, None)?;
+    wait_until_connected(world)
 }
 
 fn box_offices() -> impl Iterator<Item = NodeId> {
@@ -78,10 +79,15 @@ fn join_nodes(world: &mut World) -> Option<()> {
         admin.visitor.public.stage.mark_idle(&admin.visitor.name);
         Some(())
     })?;
-    world.wait_until("every full node sees every box office", |world| {
-        let sees_all =
-            |node| box_offices().all(|office| liveness(world, node, office) == Some(Liveness::Alive));
-        REGIONAL_NODES.into_iter().all(sees_all)
+    wait_until_connected(world)
+}
+
+fn wait_until_connected(world: &mut World) -> Option<()> {
+    world.wait_until("full nodes and box offices see each other", |world| {
+        let is_connected = |node, office| {
+            [liveness(world, node, office), liveness(world, office, node)] == [Some(Liveness::Alive); 2]
+        };
+        REGIONAL_NODES.into_iter().all(|node| box_offices().all(|office| is_connected(node, office)))
     })
 }
 
