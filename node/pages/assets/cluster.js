@@ -4,7 +4,7 @@ import { leave, unreachable } from "./nodes.js";
 
 const INTERVAL_MS = 2000;
 const TIMEOUT_MS = 5000;
-/** An older state is marked as out of date. */
+/** The age after which the page is marked as out of date. */
 const AGE_MS_MAX = 5000;
 
 const live = document.getElementById("cluster-live");

@@ -552,6 +552,22 @@ mod tests {
         )
     }
 
+    #[tokio::test]
+    async fn an_unconfirmed_restore_blocks_writes_but_no_reads() {
+        let (gateway, answers) = guarded_gateway();
+        let is_unconfirmed = Arc::new(AtomicBool::new(true));
+        gateway.block_writes_while(Arc::clone(&is_unconfirmed));
+        for _attempt in 0..=OPTIONS.failures_to_open {
+            let blocked = gateway.charge(charge_request("o1", "card_ok")).await;
+            assert!(matches!(blocked, Err(GatewayError::Unreachable { .. })), "{blocked:?}");
+        }
+        answers.send(paid_intent()).await.unwrap();
+        assert!(gateway.intent(IntentId::new("pi_1")).await.is_ok());
+
+        is_unconfirmed.store(false, Ordering::Relaxed);
+        assert!(gateway.charge(charge_request("o1", "card_ok")).await.is_ok());
+    }
+
     fn paid_intent() -> Result<Intent, GatewayError> {
         Ok(Intent {
             id: IntentId::new("pi_1"),

@@ -213,7 +213,7 @@ async fn list_pending(asking: &ConnectionArgs, stuck: bool) -> Result<ExitCode, 
         } else {
             table.render()
         });
-        output::text(&format_debts(&told.debts));
+        output::text(&client.options.complete(&format_debts(&told.debts)));
         output::text(&format_chargebacks(&list.chargebacks));
         if list.has_more {
             output::line(&format!(

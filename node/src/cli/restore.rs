@@ -1,6 +1,5 @@
 //! `marquee restore` and `marquee restore confirm`.
 
-use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -84,7 +83,10 @@ pub(super) fn run(arguments: RestoreArgs) -> Result<ExitCode, CliError> {
     report_coverage(&contents.stale, &[]);
     let status = exit_status(report_violations(&restored.found, &contents.problems), true);
     let data_dir = store.data_dir.display().to_string();
-    let options = ConnectionOptions::local(folder.config.as_deref().unwrap_or(Path::new("node.toml")));
+    let options = folder
+        .config
+        .as_deref()
+        .map_or_else(|| ConnectionOptions::for_data_dir(&store.data_dir), ConnectionOptions::local);
     if !json {
         print_decisions(&decisions);
         output::text(&options.complete(&format_contents(&contents, &data_dir)));

@@ -51,7 +51,7 @@ pub enum OpenError {
     /// The configuration has a `[network]` section, but the data directory belongs to no cluster.
     #[error(
         "the configuration has a [network] section, but {} belongs to no cluster; create one with \
-         `marquee cluster init`, or join one with `marquee cluster join`",
+         `marquee cluster init --name NAME`, or join one with `marquee cluster join ADDRESS --token TOKEN`",
         folder.display()
     )]
     NotJoined {

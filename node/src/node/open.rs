@@ -58,7 +58,7 @@ use super::workers::{
     follow_leader_hints, gossip_clock_offset, keep_node_registered, remove_lost_nodes, run_supervised,
 };
 use super::{Node, OpenError};
-use crate::backup::{is_restore_unconfirmed, serve_group_copies};
+use crate::backup::{confirm_restore, is_restore_unconfirmed, serve_group_copies};
 use crate::catalog_worker::run_catalog_compaction;
 use crate::forecast_worker::run_forecast_worker;
 use crate::go_live::{check_start, check_start_without_gateway};
@@ -116,6 +116,8 @@ impl Node {
         let has_data = ["log.redb", "state.redb"].iter().any(|file| folder.join(file).exists());
         if has_data {
             keys.require_key("ticket")?;
+        } else if let Err(error) = confirm_restore(folder) {
+            tracing::warn!(%error, "failed to delete the marker of a rehearsal whose data no longer exists");
         }
         let accounts = &settings.cluster.accounts;
         let revocations = Arc::new(Revocations::default());

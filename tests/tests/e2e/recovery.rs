@@ -262,6 +262,19 @@ async fn box_office_reenrolls_after_a_restore_and_only_clashes_wait_for_the_oper
     }
 }
 
+#[tokio::test]
+async fn a_box_office_with_an_allotment_is_removed_only_if_the_loss_is_accepted() {
+    let folder = create_temp_dir();
+    let mut fleet = start_with_box_office(folder.path(), 1).await;
+    Show::create(&fleet, "central", 1).await.open_branch(&fleet, 2, 0).await;
+    fleet.kill(2).unwrap();
+    let (status, error) = cluster(&fleet, &["remove", "n2", "--force"]).await;
+    assert!(status == Some(1) && error.to_string().contains("n2 has an allotment of venue"), "{error}");
+    let (status, result) = cluster(&fleet, &["remove", "n2", "--force", "--accept-loss"]).await;
+    assert_eq!(status, Some(0), "{result}");
+    fleet.stop(1).await.unwrap();
+}
+
 /// Re-enrolls a box office with the token that its first, rejected attempt asks for.
 async fn reenroll_with_confirmation(fleet: &Fleet, member: u8) -> (Option<i32>, Value) {
     let config = fleet.settings(member);

@@ -130,7 +130,7 @@ impl PlanWarning {
             ),
             Self::SoloLost { group } => format!(
                 "{group} is a solo group: its venues cannot sell until they are taken over (`marquee \
-                 cluster promote`)."
+                 cluster promote NODE --accept-loss`)."
             ),
             Self::NoQuorum { group, there, of } => format!(
                 "{group} has lost its quorum ({there} of {} reachable): it cannot change \

@@ -57,7 +57,10 @@ pub(super) async fn remove_node(
     if query.stolen {
         let plan = office.make_plan(|situation| situation.lock_out_office(node))?;
         let what = "operator removed a stolen box office";
-        return office.submit_change(&plan, query.plan, &key, Command::ShutOut { node }, what).await;
+        let losses = describe_losses(&app, node).await;
+        let mut body = office.submit_change(&plan, query.plan, &key, Command::ShutOut { node }, what).await?;
+        body.warnings.extend(losses.into_iter().map(|words| PlanStepBody::with_text("sales-stolen", words)));
+        return Ok(body);
     }
     let plan = office.make_plan(|situation| situation.remove(node, query.force))?;
     check_removal(&app, node).await?;
@@ -94,10 +97,12 @@ async fn describe_losses(app: &App, node: NodeId) -> Vec<String> {
             }
             UnreplicatedSales::Allotment => format!("{node} has an allotment of venue {venue}"),
             UnreplicatedSales::UnknownAllotments => {
-                format!("{node} may have an allotment of venue {venue}, whose home node did not report them")
+                format!(
+                    "{node} may have an allotment of venue {venue}, whose home node did not report its allotments"
+                )
             }
         };
-        losses.push(format!("{fact}. The sales, returns and scans that only it has would be lost."));
+        losses.push(format!("{fact}. The sales, returns and scans that only {node} has would be lost."));
     }
     losses
 }

@@ -44,7 +44,7 @@ pub async fn find_unreplicated_sales(
             found.insert(placement.venue, UnreplicatedSales::Owner);
         } else if placement.seizure.is_some_and(|takeover| takeover.from == group) {
             found.insert(placement.venue, UnreplicatedSales::Takeover);
-        } else if may_host_branch(&view, node, placement.venue) {
+        } else if may_host_branch(&view, node, placement.venue) && !view.is_written_off(placement.group) {
             others.entry(placement.group).or_default().push(placement.venue);
         }
     }

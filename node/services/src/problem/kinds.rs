@@ -477,7 +477,7 @@ kinds! {
 
     // The cluster.
     NO_CLUSTER = 409 "no-cluster", "This node is not part of a cluster",
-        "Create a cluster with `marquee cluster init` in a separate data folder, then join other nodes \
+        "Create a cluster with `marquee cluster init --name NAME` in a separate data directory, then join other nodes \
          to it.";
     UNKNOWN_NODE = 404 "unknown-node", "Node not found", "Use a node number or name from GET /v1/cluster.";
     UNKNOWN_GROUP = 404 "unknown-group", "Group not found", "Use a group number from GET /v1/cluster.";

@@ -22,6 +22,10 @@ impl ConnectionOptions {
         Self::new(&ConnectionArgs::local(config))
     }
 
+    pub(in crate::cli) fn for_data_dir(data_dir: &Path) -> Self {
+        Self(vec![("--data", data_dir.display().to_string())])
+    }
+
     /// Reads the options of any command.
     pub(in crate::cli) fn of_command(matches: &ArgMatches) -> Self {
         if let Some((_name, subcommand)) = matches.subcommand() {
@@ -57,6 +61,7 @@ impl ConnectionOptions {
         }
         let placeholder = ("--config", "FILE".to_owned());
         for options in [&self.0[..], std::slice::from_ref(config.unwrap_or(&placeholder))] {
+            let options: Vec<_> = options.iter().filter(|(name, _value)| !command.contains(name)).collect();
             let added = options.iter().flat_map(|(name, value)| [*name, value]);
             if is_valid(command.split(' ').chain(added)) {
                 let quoted = options.iter().map(|(name, value)| format!(" {name} {}", shell_quote(value)));

@@ -147,7 +147,7 @@ fn format_recovery(summary: &RecoveryOutput, stranded: &[StrandedGroup], config:
         return ConnectionOptions::new(&ConnectionArgs::local(config)).complete(&format!(
             "{node} continues alone with {groups}. Permanently locked out: {lost}.{offices}{missing}\n\nNext steps:\n  \
              1. Start the node with its service, or with `marquee serve --config {}`.\n  2. {FIRST_STEP}\n{AFTER_RECOVERY}\
-             If you recover a lost node's disk, `marquee cluster missing` lists the sales that only it has.\n",
+             If you recover a lost node's disk, `marquee cluster missing --config LOST_NODES_FILE --node URL --email EMAIL` lists the sales that only it has.\n",
             shell_quote(&config.display().to_string())
         ));
     }

@@ -27,17 +27,18 @@ pub(super) fn check_backups(target: &Target) -> Vec<Finding> {
         return Vec::new();
     }
     if settings.cluster.archive.location.is_some() {
-        return vec![match node.map(|node| node.archive_lag).filter(|lag| *lag > ARCHIVE_LAG_MAX) {
-            Some(lag) => Finding::failed(
+        return vec![match node.map(|node| node.archive_lag) {
+            None => Finding::skipped("continuous backup is configured, and is checked while the node runs"),
+            Some(lag) if lag > ARCHIVE_LAG_MAX => Finding::failed(
                 format!("continuous backup has been behind for {} seconds", lag.as_secs()),
                 "search the node's log for `failed to archive`",
             ),
-            None => Finding::ok("continuous backup is on"),
+            Some(_lag) => Finding::ok("continuous backup is on"),
         }];
     }
     let max_age = settings.storage.backup_max_age;
     if max_age.is_zero() {
-        return vec![Finding::skipped("storage.backup_max_age turns the check off")];
+        return vec![Finding::skipped("the check is off because storage.backup_max_age is 0")];
     }
     let last_ms = last_backup_ms(target.data_dir()).max(node.and_then(|node| node.last_backup_ms));
     let Some(finding) = check_backup_age(last_ms, max_age, system_clock()()) else {

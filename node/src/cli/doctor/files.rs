@@ -55,7 +55,7 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
             format!("seller details or legal pages are missing or have placeholders: {}", missing.join(", "));
         let fix = if is_replicated {
             "write the pages in a directory of your own, and run `marquee cluster settings set \
-             cluster.seller.pages=DIRECTORY`. The same command sets the other values"
+             cluster.seller.pages=DIRECTORY`. The same command sets the seller's name, street address and e-mail address"
         } else {
             "complete [cluster.seller] in the configuration file, and write the pages in the directory that it names"
         };

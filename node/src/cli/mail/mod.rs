@@ -122,7 +122,7 @@ fn ensure_dkim_key(mail: &Mail, ed25519: bool, owner: Option<NodeUser>) -> Resul
         let kind = if ed25519 { KeyKind::Ed25519 } else { KeyKind::Rsa };
         write_key(file, kind, owner)?;
         output::notice(&format!(
-            "Generated {}. In a cluster, apply it with `marquee cluster settings set`.",
+            "Generated {}. In a cluster, save the [cluster.mail] section as mail.toml, and run `marquee cluster settings set --from-file mail.toml`.",
             file.display()
         ));
     }

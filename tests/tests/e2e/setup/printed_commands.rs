@@ -27,7 +27,7 @@ fn all_text(output: &Output) -> String {
 impl NewNode {
     /// Runs a line in a shell on this node's machine, without credentials.
     async fn enter(&self, line: &str) -> Output {
-        let mut shell = tokio::process::Command::new("sh");
+        let mut shell = tokio::process::Command::new("/bin/sh");
         shell.args(["-c", line]).env_clear().env("MARQUEE_DEFAULT_CONFIG", self.config());
         shell.env("PATH", binary_path().parent().unwrap()).current_dir(&self.root);
         shell.stdin(Stdio::null()).kill_on_drop(true).output().await.unwrap()
@@ -117,8 +117,15 @@ async fn a_restored_node_sends_nothing_until_it_is_confirmed() {
     running.kill();
 
     fs::remove_dir_all(node.root.join("data")).unwrap();
-    let steps =
-        expect_success(&node.run(&["restore", "--from", node.root.join("monday").to_str().unwrap()]).await);
+    let (archive, key) = (node.root.join("archive"), node.root.join("etc/archive.key"));
+    fs::copy(node.root.join("etc/storage.key"), &key).unwrap();
+    fs::write(&key, "ab".repeat(32)).unwrap();
+    fs::create_dir(&archive).unwrap();
+    let archiving = format!("[cluster.archive]\nlocation = {archive:?}\nkey_file = {key:?}\n");
+    fs::write(node.config(), format!("{written}{NO_GATEWAY}{mail}{archiving}")).unwrap();
+    let is_archive_empty = || fs::read_dir(&archive).unwrap().next().is_none();
+    let backup = node.root.join("monday").display().to_string();
+    let steps = expect_success(&node.run(&["restore", "--from", &backup, "--settings-from-file"]).await);
     expect_success(&node.enter(&find_command(&steps, "ledger verify").unwrap()).await);
     smtp.accept_next(usize::MAX);
     let _running = serve(&node.config(), &node.url).await;
@@ -127,15 +134,19 @@ async fn a_restored_node_sends_nothing_until_it_is_confirmed() {
     guest.post("/v1/accounts", &newcomer).await.expect_status(201);
 
     let confirm = node.advice("restore confirm").await;
-    assert_eq!(node.enter("marquee cluster status").await.status.code(), Some(1));
+    let status: Value =
+        serde_json::from_slice(&node.enter("marquee cluster status --json").await.stdout).unwrap();
+    assert!(status["findings"].to_string().contains("restore-unconfirmed"), "{status}");
     for command in ["cluster token", "cluster reopen-sales", "payments reconcile"] {
         expect_failure(&node.enter(&format!("marquee {command}")).await, &confirm);
     }
     let plan = all_text(&node.enter(&find_command(&steps, "payments reconcile").unwrap()).await);
     assert!(smtp.taken.lock().is_empty(), "a rehearsal has sent an e-mail");
+    assert!(is_archive_empty(), "a rehearsal has written to the archive");
 
     expect_success(&node.enter(&confirm).await);
     poll_until("the queued e-mail", async || (!smtp.taken.lock().is_empty()).then_some(())).await;
+    poll_until("the archive", async || (!is_archive_empty()).then_some(())).await;
     expect_success(&node.enter(&find_command(&plan, "cluster reopen-sales").expect(&plan)).await);
     guest.post("/v1/bookings", &order_body(&venue.hold(&guest, 1).await, "hosted")).await.expect_status(201);
 }

@@ -170,11 +170,15 @@ async fn run_plan(
     let command = format!("marquee cluster remove {}{flag} --yes", plan.node);
     show_changes(&change);
     if risks_loss {
-        output::notice(&runner.client.options.complete(&format!(
-            "! Sales that only this box office has are never merged after its removal. If it may return, wait for it, \
-             or run `marquee cluster promote {} --accept-loss`, after which they are merged.",
-            plan.node
-        )));
+        let mut advice =
+            "! Sales that only this box office has are never merged after its removal. If it may return, wait for it".to_owned();
+        if plan.steps.iter().any(|step| matches!(step, Step::Promote { .. })) {
+            advice += &format!(
+                ", or run `marquee cluster promote {} --accept-loss`, after which they are merged",
+                plan.node
+            );
+        }
+        output::notice(&runner.client.options.complete(&format!("{advice}.")));
     }
     let is_loss_accepted = args.accept_loss || !risks_loss;
     if !is_loss_accepted || !(args.yes || prompt::ask("Continue?")?) {

@@ -123,7 +123,7 @@ impl RemovalPlan {
         let (_group, successor) = self.successor(cluster)?;
         if cluster.answered_by == *node {
             return Err(format!(
-                "{node} cannot remove itself. On the machine of {}, run `marquee cluster remove {node}`",
+                "{node} cannot remove itself. On the machine of {}, run `marquee cluster remove {node} --config FILE`",
                 successor.name
             ));
         }
