@@ -174,8 +174,9 @@ async fn a_restarted_server_notices_a_box_office_that_failed_meanwhile() {
     let mut chain = Chain::start(1).await;
     cut(&chain.network, 2, [1]);
     chain.start_node(1, 2, true);
-    sleep(Duration::from_secs(5)).await;
-    assert!(member_liveness(&chain.nodes[&1]).get(&2).is_none_or(|state| !state.is_active()));
+    let server = &chain.nodes[&1];
+    wait_until("the other box offices have listed it", 20, || sees(server, 2, Liveness::Alive)).await;
+    wait_until("it is down", 4, || sees(server, 2, Liveness::Down)).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -13,7 +13,7 @@ use super::{run_sequence, transactions};
 
 const PINNED: &str = include_str!("pinned_hashes.txt");
 const LEVELS: [u16; 6] = [8, 12, 19, 20, 21, 22];
-const SEEDS: [u64; 8] = [1, 3, 5, 11, 19, 27, 46, 53];
+const SEEDS: [u64; 8] = [1, 3, 5, 11, 19, 46, 53, 79];
 const RECOVERY_COMMANDS: [&str; 3] = ["Restore", "RecoverPayment", "RecoverRefunds"];
 
 fn run(seed: u64, level: Level) -> World {
@@ -41,15 +41,4 @@ fn released_levels_keep_their_hashes() {
         }
     }
     assert!(hashes == PINNED, "the hashes are now:\n{hashes}");
-}
-
-#[test]
-fn findseeds() {
-    for level in [12, 19, 22].map(Level) {
-        let found: Vec<u64> = (1..120)
-            .step_by(2)
-            .filter(|seed| format!("{:?}", run(*seed, level).log).contains("RecoverRefunds"))
-            .collect();
-        eprintln!("{level} {found:?}");
-    }
 }

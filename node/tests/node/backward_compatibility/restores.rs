@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use marquee_config::ArchiveSettings;
 use marquee_replication::GroupId;
 use serde_json::Value;
 
@@ -19,7 +20,10 @@ async fn assert_restores(recording: &Recording, arguments: &[&str], orders: &[&V
     let summary: Value = serde_json::from_slice(&restored.stdout).unwrap();
     assert_eq!(summary["orders"], orders.len(), "{}: {summary}", recording.name);
 
-    let node = RecoveredNode::start(recording.settings("n1")).await;
+    let mut settings = recording.settings("n1");
+    settings.storage.data_dir = recording.folder.path().join("n1");
+    settings.cluster.archive = ArchiveSettings::default();
+    let node = RecoveredNode::start(settings).await;
     for group in [GroupId(1), GroupId(2)] {
         wait_for_leader(std::slice::from_ref(&node), group).await;
     }

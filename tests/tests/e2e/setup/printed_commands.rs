@@ -55,7 +55,8 @@ impl NewNode {
 async fn a_lost_box_office_is_replaced() {
     let folder = create_temp_dir();
     let [node, old, new] = ["node", "old", "new"].map(|name| NewNode::new(folder.path(), name));
-    initialize(&node).await;
+    let written = initialize(&node).await;
+    fs::write(node.config(), format!("{written}{NO_GATEWAY}")).unwrap();
     let _node = serve(&node.config(), &node.url).await;
     let guest = Client::new(&node.url);
     let (operator, organizer) =
@@ -107,8 +108,8 @@ async fn a_restored_node_sends_nothing_until_it_is_confirmed() {
     let guest = Client::new(&node.url);
     let venue = TestVenue::open_with_price(&guest.sign_in(ORGANIZER, PASSWORD).await, 0).await;
 
-    let log = fs::read_to_string(node.config().with_extension("log")).unwrap();
-    assert!(log.contains("No backup has been recorded"), "{log}");
+    let log = || fs::read_to_string(node.config().with_extension("log")).unwrap();
+    poll_until("the warning", async || log().contains("No backup has been recorded").then_some(())).await;
     let doctor = node.enter("marquee doctor").await;
     assert_eq!(doctor.status.code(), Some(3), "{}", all_text(&doctor));
     let back_up = find_command(&all_text(&doctor), "backup").unwrap();
