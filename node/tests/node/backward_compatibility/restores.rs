@@ -25,7 +25,9 @@ async fn assert_restores(recording: &Recording, arguments: &[&str], orders: &[&V
     settings.cluster.archive = ArchiveSettings::default();
     let node = RecoveredNode::start(settings).await;
     for group in [GroupId(1), GroupId(2)] {
-        wait_for_leader(std::slice::from_ref(&node), group).await;
+        if !summary["missing"].as_array().unwrap().contains(&group.to_string().into()) {
+            wait_for_leader(std::slice::from_ref(&node), group).await;
+        }
     }
     let token = sign_in(node.address).await;
     for order in orders {
@@ -43,7 +45,12 @@ async fn backups_of_earlier_releases_are_restored() {
     // The two stories have the same ports.
     let turn = lock_ports("offices").await;
     for recording in Recording::unpack_all(|story| story == "backup") {
-        assert_restores(&recording, &["--from", "backup"], &all_orders(&recording)).await;
+        let mut orders = all_orders(&recording);
+        // Such a backup has only its own node's group.
+        if recording.name.ends_with("format 9") {
+            orders.retain(|order| order["venue_name"] == "First House");
+        }
+        assert_restores(&recording, &["--from", "backup"], &orders).await;
     }
     drop(turn);
 }
