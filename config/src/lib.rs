@@ -29,7 +29,6 @@
 //! This crate does not read the clock, the network or the command line. There is no reload: changes to the
 //! file take effect after a restart.
 
-mod compat;
 mod extended;
 mod settings;
 mod sharing;
@@ -67,8 +66,6 @@ mod error;
 mod location;
 mod secret;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use accounts::{Accounts, PasswordCost};
 pub use archive::{ArchiveKey, ArchiveSettings};
 pub use byte_size::{ByteSize, NotAByteSize};

@@ -4,8 +4,6 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::command::PaymentChoice;
-#[doc(hidden)]
-pub use crate::compat::change::*;
 use crate::connected_charge::ConnectedCharge;
 use crate::ids::{AccountId, OrderId, PerformanceId};
 use crate::layout::SeatIndex;

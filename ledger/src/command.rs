@@ -6,8 +6,6 @@ use serde::Deserialize;
 use crate::accounting::PeriodClosing;
 use crate::change::VenueChange;
 use crate::checkout::{Checkout, HoldOptions, Repricing};
-#[doc(hidden)]
-pub use crate::compat::command::*;
 use crate::comps::CompRequest;
 use crate::connected_charge::ConnectedCharge;
 use crate::debts::DebtSettlement;

@@ -8,8 +8,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-#[doc(hidden)]
-pub use crate::compat::ids::*;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// Maximum number of tickets in an order. A ticket's number must fit in the last 8 bits of its id, where 0

@@ -4,8 +4,6 @@
 //! order, so a performance's seats fit in an array and adjacent seats have adjacent indices. Seat coordinates
 //! and appearance belong to the catalog.
 
-#[doc(hidden)]
-pub use crate::compat::layout::*;
 use marquee_schema::Stored;
 use serde::Deserialize;
 

@@ -1,8 +1,6 @@
 //! The feature levels at which rules of the ledger take effect. `marquee_state::levels` lists all levels and
 //! explains how to add one.
 
-#[doc(hidden)]
-pub use crate::compat::levels::*;
 use marquee_schema::Level;
 
 /// From this feature level on, sales and changes to performances are reported to webhook endpoints.

@@ -74,7 +74,6 @@ pub mod change;
 pub mod checkout;
 pub mod command;
 pub mod commerce;
-mod compat;
 mod compiled_layout;
 pub mod comps;
 pub mod connected_charge;
@@ -144,8 +143,6 @@ mod visitor;
 pub mod waiting_room;
 pub mod waitlist;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use apply::{HoldPreview, Ledger, LedgerEntry, Options};
 pub use booking_number::{BookingNumber, NotABookingNumber};
 pub use change::Change;

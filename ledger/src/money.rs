@@ -4,8 +4,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-#[doc(hidden)]
-pub use crate::compat::money::*;
 use marquee_schema::Stored;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

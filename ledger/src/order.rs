@@ -8,8 +8,6 @@ use serde::Deserialize;
 
 use crate::checkout::OrderDetails;
 use crate::command::{PaymentChoice, PricedSeat, Secret};
-#[doc(hidden)]
-pub use crate::compat::order::*;
 use crate::history::Actor;
 pub use crate::history::{AuditRemark, OrderAction};
 use crate::hold::CustomerKey;

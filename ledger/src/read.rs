@@ -12,8 +12,6 @@ use crate::booking_number::BookingNumber;
 use crate::change::{OutboxTask, SeatStatus};
 use crate::command::{Outcome, RequestKey};
 use crate::commerce::Seller;
-#[doc(hidden)]
-pub use crate::compat::read::*;
 use crate::error::FatalError;
 use crate::extended::ExtendedResult;
 use crate::gateway_calls::GatewayCall;

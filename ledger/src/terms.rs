@@ -6,8 +6,6 @@ use std::sync::Arc;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-#[doc(hidden)]
-pub use crate::compat::terms::*;
 use crate::ids::{EventId, HallId};
 use crate::money::Currency;
 use crate::pricing::{PriceList, SalesRules};

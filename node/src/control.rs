@@ -33,8 +33,6 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio_stream::StreamExt;
 use tokio_stream::wrappers::ReceiverStream;
 
-#[doc(hidden)]
-pub use crate::compat::control::*;
 use crate::diagnostics::Diagnostics;
 use crate::node::backup_source;
 use crate::{backup, node, recovery};

@@ -13,8 +13,6 @@ mod workers;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-#[doc(hidden)]
-pub use crate::compat::groups::*;
 use futures_util::future::BoxFuture;
 use marquee_cluster::blocking::run_in_place;
 use marquee_cluster::context::NodeContext;

@@ -20,7 +20,6 @@
 pub mod backup;
 mod catalog_worker;
 pub mod cli;
-mod compat;
 pub mod control;
 mod diagnostics;
 pub mod dns;
@@ -41,8 +40,6 @@ mod settings_worker;
 mod shared_limits;
 mod shutdown;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use marquee_cluster::{geo, replica};
 pub use marquee_formats::{drawing, forms, import};
 pub use marquee_services::{
@@ -53,8 +50,6 @@ pub use {marquee_formats as formats, marquee_payments as payments, marquee_print
 
 /// Account state and services.
 pub mod accounts {
-    #[doc(hidden)]
-    pub use crate::compat::accounts::*;
     pub use marquee_services::accounts::{self as service, AccountService, create_account, finish_deletions};
     pub use marquee_state::accounts::*;
 }

@@ -35,8 +35,6 @@ pub(crate) use self::reconfiguration::SettingsWatcher;
 pub use self::storage::store_options;
 pub(crate) use self::storage::{is_replicated_elsewhere, load_membership, with_replicated_settings};
 pub use self::workers::{describe_node, follow_leader_hints, register_node, remove_lost_nodes};
-#[doc(hidden)]
-pub use crate::compat::node::*;
 use crate::groups::GroupManager;
 
 /// A running node with its storage, replicas and background workers. It accepts requests only during

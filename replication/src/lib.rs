@@ -63,7 +63,6 @@
 //! separate snapshot: the durable state *is* the snapshot that is reported to Raft so that Raft can purge the
 //! log.
 
-mod compat;
 pub mod feed;
 pub mod gossip;
 mod group;
@@ -93,5 +92,3 @@ pub use self::store::{
     StoreError, StoreFailure, StoreMetrics, StoreOptions, WeakKeyError, check_storage_key, compact_store,
     encrypt_store, inspect_log, inspect_state, quarantine_corrupt_state, reencrypt_store,
 };
-#[doc(hidden)]
-pub use crate::compat::*;

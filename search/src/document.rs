@@ -9,8 +9,6 @@ use std::ops::Range;
 
 use jiff::Timestamp;
 
-#[doc(hidden)]
-pub use crate::compat::document::*;
 use crate::places::{Address, Point};
 
 /// Maximum number of start times per document. The earliest are kept.

@@ -19,8 +19,6 @@ use tantivy::{IndexReader, IndexSettings, ReloadPolicy, Searcher, TantivyError};
 
 use crate::analysis::tokenizers;
 use crate::columns::SegmentColumns;
-#[doc(hidden)]
-pub use crate::compat::index::*;
 use crate::places::{Country, PostalCodeCache};
 use crate::schema::{Fields, SCHEMA_VERSION, build_schema};
 use crate::writer::{IndexRebuild, Writer};

@@ -31,7 +31,6 @@
 //! **Architecture invariant:** user input is never parsed as a query language. It is only split into words,
 //! so there are no syntax errors.
 
-mod compat;
 pub mod fold;
 pub mod matching;
 pub mod places;
@@ -79,7 +78,5 @@ mod venue_locations;
 pub mod feed;
 pub mod suggest;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use collector::AvailabilityCheck;
 pub use tantivy::TantivyError;

@@ -9,8 +9,6 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 pub use crate::audience::Audience;
-#[doc(hidden)]
-pub use crate::compat::query::*;
 pub use crate::constraints::{Money, parse_amount};
 use crate::document::{Accessibility, Currency, DocumentKey, Kind, PriceRange, VenueLocation};
 use crate::places::{Country, Locality, LocalitySource, Point, ResolvedPlace, UnknownZip, Zip};

@@ -13,8 +13,6 @@ use tantivy::{DocAddress, DocId, DocSet as _, TERMINATED, TantivyDocument, Tanti
 
 use crate::analysis::{PREFIX_LENGTHS, split_words};
 use crate::columns::{ResultId, SegmentColumns};
-#[doc(hidden)]
-pub use crate::compat::suggest::*;
 use crate::document::{DocumentKey, EntityClass, Kind};
 use crate::expand::typos_max;
 use crate::fold::fold;

@@ -4,8 +4,6 @@
 //! as a space, and no other character has special meaning.
 
 use crate::analysis::split_words;
-#[doc(hidden)]
-pub use crate::compat::text::*;
 use crate::fold::fold;
 
 /// Maximum length of a query, in characters.

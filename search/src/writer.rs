@@ -8,8 +8,6 @@ use tantivy::directory::error::LockError;
 use tantivy::indexer::{IndexWriterOptions, LogMergePolicy, NoMergePolicy};
 use tantivy::{IndexWriter, TantivyError, Term};
 
-#[doc(hidden)]
-pub use crate::compat::writer::*;
 use crate::document::{Document, DocumentExtension, DocumentKey, EntityClass};
 use crate::index::{Generation, IndexError, SharedIndexState, encode_commit_payload};
 

@@ -24,7 +24,6 @@
 
 pub mod chain;
 pub mod cluster;
-mod compat;
 pub mod consensus;
 pub mod cpu;
 pub mod fleet;
@@ -34,9 +33,6 @@ pub mod past_sales;
 pub mod pipeline;
 pub mod scale;
 pub mod search;
-#[doc(hidden)]
 pub mod test_directory;
 pub mod venue_setup;
 pub mod waiting_room;
-#[doc(hidden)]
-pub use crate::compat::*;

@@ -3,8 +3,6 @@
 use std::net::{SocketAddr, ToSocketAddrs as _};
 use std::path::Path;
 
-#[doc(hidden)]
-pub use crate::compat::node::*;
 use crate::fleet::Executable;
 use anyhow::Context as _;
 use marquee_launcher::Process;

@@ -4,8 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-#[doc(hidden)]
-pub use crate::compat::pipeline::*;
 use anyhow::{Context as _, bail};
 use marquee_ledger::command::{
     BestAvailable, HoldRequest, Holder, PaymentChoice, PaymentResult, Secret, Selection,

@@ -18,7 +18,6 @@
 #[cfg(test)]
 extern crate self as marquee_schema_test;
 
-mod compat;
 mod sample;
 #[cfg(test)]
 mod tests;
@@ -32,8 +31,6 @@ use serde::de::DeserializeOwned;
 
 pub use self::sample::random;
 use self::sample::{SampleSelector, Sampler};
-#[doc(hidden)]
-pub use crate::compat::*;
 
 /// Compares the bytes and feature levels of `T` with its lines in the file at `path`.
 ///

@@ -45,8 +45,6 @@ pub use incremental::IncrementalCheck;
 use redb::ReadTransaction;
 use scope::Scope;
 
-#[doc(hidden)]
-pub use crate::compat::audit::*;
 use crate::error::FatalError;
 use crate::journal::ChainLink;
 use crate::read::Reader;

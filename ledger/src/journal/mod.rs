@@ -32,8 +32,6 @@ use redb::{ReadTransaction, ReadableTable, TableDefinition, WriteTransaction};
 use serde::{Deserialize, Serialize};
 
 use crate::command::RequestKey;
-#[doc(hidden)]
-pub use crate::compat::journal::*;
 use crate::error::FatalError;
 use crate::log_position::LogPosition;
 use crate::migration::{Blob, StoredAnswer};

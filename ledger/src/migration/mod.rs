@@ -101,8 +101,6 @@ pub use rows::{Blob, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind};
 use serde::Deserialize;
 
 use crate::command::PaymentResult;
-#[doc(hidden)]
-pub use crate::compat::migration::*;
 use crate::ids::{COUNTER_MAX, OrderId};
 use crate::journal::ChainLink;
 use crate::order::{GatewayRefundState, Order, RefundId};

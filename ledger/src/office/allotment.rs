@@ -26,8 +26,6 @@ use serde::Deserialize;
 
 use super::till::{COUNTER_GATEWAY, INVOICE_METHOD, Sale, Till};
 use crate::command::{PaymentChoice, PricedSeat, Secret};
-#[doc(hidden)]
-pub use crate::compat::office::allotment::*;
 use crate::history::{Actor, AuditRemark, OrderAction};
 use crate::ids::{AllotmentId, HallId, HoldId, OfficeId, OrderId, PerformanceId};
 use crate::layout::{SeatIndex, SeatKind};

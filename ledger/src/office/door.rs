@@ -13,8 +13,6 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::till::LATE_SALE_WINDOW_MS;
-#[doc(hidden)]
-pub use crate::compat::office::door::*;
 use crate::ids::{PerformanceId, TicketId};
 use crate::order::Order;
 use crate::rules::{Action, Party, Prohibition};

@@ -7,8 +7,6 @@
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-#[doc(hidden)]
-pub use crate::compat::office::member::*;
 use crate::ids::AccountId;
 use crate::migration::Blob;
 use crate::rules::Prohibition;

@@ -38,8 +38,6 @@ use self::allotment::{AllotmentCommand, BranchCommand};
 use self::door::{DoorCommand, ScanResult};
 use self::member::MemberCommand;
 use self::till::{DeskCommand, TillCommand};
-#[doc(hidden)]
-pub use crate::compat::office::*;
 use crate::ids::{AllotmentId, HoldId, OfficeId, OrderId};
 
 /// A box office operation. Requires feature level 7.

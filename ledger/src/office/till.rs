@@ -16,8 +16,6 @@ use super::member::ClerkPermissions;
 use super::payments::{PaymentTotals, SPLIT_METHOD};
 use crate::checkout::HoldOptions;
 use crate::command::{PricedSeat, Secret, Selection};
-#[doc(hidden)]
-pub use crate::compat::office::till::*;
 use crate::ids::{HoldId, OrderId, PerformanceId, TicketId};
 use crate::money::Currency;
 use crate::order::Buyer;

@@ -19,8 +19,6 @@ use marquee_state::messages::quotas::QuotaKind;
 use marquee_state::messages::{self, MessageDraft, MessageId, MessageSubject};
 use marquee_state::{accounts, webhooks};
 
-#[doc(hidden)]
-pub use crate::compat::admission::*;
 use crate::migration::pacing::ReplicaProgressQuery;
 use crate::migration::standby::ArrivalQuery;
 use crate::queries::extended::ExtendedQuery;

@@ -30,8 +30,6 @@ use marquee_state::keys::{KeyError, KeyFolder, PublicKeys, SecretKey, form_key, 
 use marquee_state::secret_files::SecretFiles;
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::confinement::*;
 use crate::identity::{ClusterMembership, MembershipFileError};
 use crate::join_key::{JoinKey, JoinProof};
 use crate::join_protocol::JoinError;

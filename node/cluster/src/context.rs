@@ -42,8 +42,6 @@ use super::queries::{Found, Query, ReadQuery, RemoteQuery};
 use super::rpc::{GroupStatus, Reply, RpcRequest};
 use crate::admission;
 use crate::assignments::Assignments;
-#[doc(hidden)]
-pub use crate::compat::context::*;
 use crate::load::LoadShedder;
 use crate::merchant_signals::MerchantSignals;
 use crate::move_retry::{self, AttemptOutcome, retry_while_moving};

@@ -29,8 +29,6 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-#[doc(hidden)]
-pub use crate::compat::identity::*;
 use crate::confinement::ClusterPublicKeys;
 
 /// A node's cluster membership, loaded from its data directory.

@@ -63,7 +63,6 @@ pub mod availability;
 pub mod blocking;
 pub mod card_testing;
 pub mod clock_peers;
-mod compat;
 pub mod confinement;
 pub mod context;
 pub mod dead_leaders;
@@ -121,5 +120,3 @@ pub mod venue_secrets;
 pub mod waiting_room;
 pub mod wan;
 pub mod workers;
-#[doc(hidden)]
-pub use crate::compat::*;

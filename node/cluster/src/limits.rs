@@ -11,8 +11,6 @@ use marquee_config::{InvalidSetting, Settings, SharedSettings};
 use marquee_ledger::{Command, Limits, Refusal};
 use marquee_replication::GroupId;
 
-#[doc(hidden)]
-pub use crate::compat::limits::*;
 use crate::replica::{Failure, Replica};
 
 /// Interval at which a leader compares its limits with the replicated settings.

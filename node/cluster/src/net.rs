@@ -31,8 +31,6 @@ use super::office_certificates::OrderHandler;
 use super::own_address::{follow_routes, initial_address};
 use super::release_assets::AssetBundle;
 use super::wan::DelayedTransport;
-#[doc(hidden)]
-pub use crate::compat::net::*;
 
 /// Interval between gossip rounds.
 const GOSSIP_INTERVAL: Duration = Duration::from_millis(200);

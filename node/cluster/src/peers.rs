@@ -11,8 +11,6 @@ use marquee_state::directory::{NodeStatus, SharedDirectoryView};
 use parking_lot::Mutex;
 
 use super::net::{ADDRESSES_MAC_GOSSIP_KEY, ClusterNetwork};
-#[doc(hidden)]
-pub use crate::compat::peers::*;
 use crate::geo::{CandidateNode, CandidateSource, NodeList};
 
 /// How long the node list is cached.

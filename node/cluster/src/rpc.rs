@@ -14,8 +14,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::queries::{Found, Query};
-#[doc(hidden)]
-pub use crate::compat::rpc::*;
 
 /// The protocol version.
 const PROTOCOL_VERSION: u8 = 1;

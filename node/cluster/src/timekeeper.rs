@@ -26,8 +26,6 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-#[doc(hidden)]
-pub use crate::compat::timekeeper::*;
 use crate::replica::Clock;
 
 /// Interval between comparisons.

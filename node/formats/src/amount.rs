@@ -4,8 +4,6 @@ use marquee_ledger::Currency;
 use marquee_state::quoted::QuotedText;
 use marquee_texts::currency::decimal_places;
 
-#[doc(hidden)]
-pub use crate::compat::amount::*;
 use crate::forms::amount::{ParseAmountError, parse_amount_with_code};
 
 /// Formats minor units as a decimal number: `4500` in USD is `45.00`.

@@ -29,8 +29,6 @@ use marquee_state::catalog::validation;
 use marquee_state::quoted::{QuotedText, abbreviate};
 
 use self::entry::CalendarEntry;
-#[doc(hidden)]
-pub use crate::compat::calendar::*;
 use crate::forms::TermsForm;
 use crate::import::builder::{FilePosition, ImportBuilder, ImportContext};
 use crate::import::patch::TermsPatch;

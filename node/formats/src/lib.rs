@@ -21,7 +21,6 @@
 pub mod amount;
 pub mod calendar;
 pub mod card_file;
-mod compat;
 pub mod csv_escape;
 pub mod csv_table;
 pub mod daily_summary;
@@ -38,6 +37,4 @@ pub mod pretix;
 mod sale_status;
 mod time_zones;
 mod workbook;
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use marquee_services::datetime;

@@ -23,7 +23,6 @@ pub mod api;
 pub mod audit;
 pub mod catalog;
 pub mod cluster;
-mod compat;
 pub mod edge;
 pub mod extract;
 pub mod messaging;
@@ -43,8 +42,6 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 use catalog::layout_cache::HallLayoutCache;
 use marquee_cluster::geo::GeoRouter;
 use marquee_cluster::net::ClusterNetwork;

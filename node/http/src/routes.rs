@@ -31,8 +31,6 @@ use super::routing::{
     AccessRule, Auditing, BodyLimit, Caching, RateLimitClass, Route, RouteFlag, RouteKind, RoutePolicy,
     RoutingRule, Shedding,
 };
-#[doc(hidden)]
-pub use crate::compat::routes::*;
 
 macro_rules! permission {
     () => {

@@ -24,10 +24,6 @@ use super::extract::{Caller, Id, IdempotencyKey, Json, PagedList, Pagination, Qu
 use super::problem::Problem;
 use super::routing::Routes;
 use super::{App, kinds, routes, selling::guest_tokens};
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::start_conversation;
-#[doc(hidden)]
-pub use crate::compat::support::*;
 use crate::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {

@@ -12,7 +12,6 @@
 
 mod bounces;
 mod catcher;
-mod compat;
 mod dkim;
 mod email;
 mod mailer;
@@ -23,8 +22,6 @@ mod send_metrics;
 mod server;
 mod tls;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use bounces::BounceReport;
 pub use catcher::MailCatcher;
 pub use dkim::{InvalidKey, KeyKind, Signer, new_key};

@@ -56,8 +56,6 @@
 mod accounts;
 mod catalog;
 mod cluster;
-mod compat;
-#[doc(hidden)]
 pub mod demo;
 pub mod messaging;
 mod office;
@@ -71,8 +69,6 @@ pub mod selling;
 mod support;
 pub mod web;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use crate::organizer::seller_export;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode, Uri, header};

@@ -14,8 +14,6 @@ use hyper_util::{
 pub use marquee_outbound::{connector, connector_with_resolver, format_error_chain};
 
 use super::{GatewayError, Secret, TraceHeaders};
-#[doc(hidden)]
-pub use crate::compat::http::*;
 
 /// The maximum response size, far above any documented gateway response.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;

@@ -38,7 +38,6 @@
 mod accounts;
 mod balance;
 mod call_metrics;
-mod compat;
 mod currency;
 mod gateway;
 mod guarded;
@@ -52,8 +51,6 @@ mod trace_headers;
 #[cfg(test)]
 mod contract_tests;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use accounts::{
     AccountOptions, AccountPage, AccountRequest, AccountScope, ConnectedAccount, OnboardingRequest,
     WebhookDelivery,

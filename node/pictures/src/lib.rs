@@ -10,14 +10,11 @@
 
 mod cache;
 mod cmyk;
-mod compat;
 mod containers;
 mod decoding;
 mod file_store;
 mod pixels;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use cache::DiskCache;
 pub use file_store::{FileStore, StoredFile};
 use image::codecs::png::PngEncoder;

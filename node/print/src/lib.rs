@@ -16,7 +16,6 @@
 
 pub mod art;
 mod column;
-mod compat;
 pub mod escpos;
 mod fonts;
 pub mod gift_card;
@@ -31,8 +30,6 @@ mod text_run;
 pub mod ticket;
 pub mod typeface;
 mod zlib;
-#[doc(hidden)]
-pub use crate::compat::*;
 
 /// An error while rendering a document or image.
 #[derive(Debug, thiserror::Error)]

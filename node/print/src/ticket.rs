@@ -14,8 +14,6 @@ use super::column::{Column, LayoutBlock};
 use super::painter::{ACCENT_COLOR, MUTED_TEXT_COLOR, PagePainter, TEXT_COLOR, TextRole, TextStyle};
 use super::pdf_compression::compress_streams;
 use super::typeface::FontWeight;
-#[doc(hidden)]
-pub use crate::compat::ticket::*;
 
 /// The printable content of a booking.
 #[derive(Debug, Clone, Default)]

@@ -4,8 +4,6 @@ use unicode_normalization::UnicodeNormalization;
 
 use super::fonts::Typeface;
 use super::text_run::split_into_runs;
-#[doc(hidden)]
-pub use crate::compat::typeface::*;
 
 /// Replacement for a character that no font has.
 const REPLACEMENT_CHAR: char = '□';

@@ -63,7 +63,6 @@ pub async fn search(
 
 /// Returns a page of entries with their actors' names, and the cursor of the next page. The caller must be
 /// authorized to read the log.
-#[doc(hidden)]
 #[compile_once]
 pub async fn find_entries(
     node: &dyn NodeServices,

@@ -186,7 +186,6 @@ impl RequestContext {
     }
 
     /// Makes [`confirm`](Self::confirm) pass. Only for released functions whose callers check the code themselves.
-    #[doc(hidden)]
     #[must_use]
     pub fn already_confirmed(self) -> Self {
         Self { is_confirmed: true, ..self }

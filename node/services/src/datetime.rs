@@ -144,7 +144,6 @@ impl ConventionDetector {
 
     /// Returns an error if `text` has a morning time without AM or PM, such as `07:30`, although other
     /// samples from the same author use AM and PM.
-    #[doc(hidden)]
     #[must_use]
     pub fn find_am_pm_ambiguity(self, text: &str) -> Option<ParseDateTimeError> {
         let text = normalize_to_ascii(text);
@@ -313,7 +312,6 @@ pub fn is_day_month_ambiguous(text: &str) -> bool {
 }
 
 /// Returns the date at the start of the text as written, and whether a time other than midnight follows it.
-#[doc(hidden)]
 #[must_use]
 pub fn leading_date(text: &str) -> Option<(String, bool)> {
     let text = normalize_to_ascii(text);
@@ -326,7 +324,6 @@ pub fn leading_date(text: &str) -> Option<(String, bool)> {
 
 /// Returns an error if the text is not a time with an optional offset. This catches input that ISO 8601 would
 /// accept after a date, such as `1930` or `20:00+12`.
-#[doc(hidden)]
 #[must_use]
 pub fn invalid_time_error(text: &str) -> Option<ParseDateTimeError> {
     informal_time_to_iso(&normalize_to_ascii(text), DateTimeConventions::default())
@@ -335,7 +332,6 @@ pub fn invalid_time_error(text: &str) -> Option<ParseDateTimeError> {
 }
 
 /// Formats an ISO 8601 time unambiguously for people: `Friday, 7 May 2027, 19:30`.
-#[doc(hidden)]
 #[must_use]
 pub fn format_long(iso: &str) -> String {
     let words = |at: DateTime| at.strftime("%A, %-d %B %Y, %H:%M").to_string();

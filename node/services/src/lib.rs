@@ -22,7 +22,6 @@ pub mod audit_log;
 pub mod branding;
 pub mod catalog;
 pub mod cluster;
-mod compat;
 mod context;
 pub mod datetime;
 pub mod discarded;
@@ -44,8 +43,6 @@ pub mod statements;
 pub mod support;
 pub mod timestamps;
 pub mod webhooks;
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use context::{NodeServices, RequestContext};
 pub use problem::{Problem, kinds};
 pub use providers::ProviderClients;

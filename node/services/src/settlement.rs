@@ -60,7 +60,6 @@ pub fn open_books(
 }
 
 /// Returns the caller's books at the chosen venue, or at all venues.
-#[doc(hidden)]
 pub fn granted_books(
     node: &dyn NodeServices,
     grant: &Grant,

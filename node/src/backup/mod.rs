@@ -59,8 +59,6 @@ pub use self::restore::{RestoreBackupError, RestoreSummary, restore};
 pub(crate) use self::restore::{RestoreOptions, RestoreSource, restore_from};
 pub(crate) use self::temporary::{TemporaryDir, TemporaryRestore};
 pub(crate) use self::verify::verify;
-#[doc(hidden)]
-pub use crate::compat::backup::*;
 
 /// The steps of a backup and a restore that need no files or threads. The cluster simulator runs them.
 pub mod steps {

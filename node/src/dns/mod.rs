@@ -29,8 +29,6 @@ mod server;
 mod subnet;
 mod zone;
 
-#[doc(hidden)]
-pub use crate::compat::dns::*;
 pub(crate) use geoip::GeoIpDatabase;
 pub(crate) use geoip_worker::run_geoip_worker;
 pub use message::{DnsTransport, reply};

@@ -17,8 +17,6 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
-#[doc(hidden)]
-pub use crate::compat::keys::*;
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use ed25519_dalek::{SigningKey, VerifyingKey};

@@ -68,8 +68,6 @@ use marquee_replication::Level;
 use marquee_replication::gossip::Gossip;
 use marquee_schema::Stored;
 
-#[doc(hidden)]
-pub use crate::compat::levels::*;
 use crate::machine::Command;
 
 /// The highest feature level that this version supports. Leaders raise their groups to it once all replicas

@@ -15,7 +15,6 @@ mod apply_error;
 pub mod audit;
 pub mod backup;
 pub mod catalog;
-mod compat;
 pub mod directory;
 pub mod key_ring;
 pub mod keys;
@@ -40,5 +39,3 @@ mod tables;
 mod tests;
 pub mod wallets;
 pub mod webhooks;
-#[doc(hidden)]
-pub use crate::compat::*;

@@ -14,8 +14,6 @@ use marquee_replication::Level;
 use redb::{ReadTransaction, WriteTransaction};
 
 use crate::catalog::LedgerAccess;
-#[doc(hidden)]
-pub use crate::compat::part::*;
 use crate::directory::ShardOccupancy;
 use crate::machine::PublicChange;
 use crate::partition::Partition;

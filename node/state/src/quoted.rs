@@ -1,7 +1,5 @@
 //! Quoting of user-supplied text in messages.
 
-#[doc(hidden)]
-pub use crate::compat::quoted::*;
 use std::borrow::Cow;
 use std::fmt;
 

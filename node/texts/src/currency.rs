@@ -1,8 +1,5 @@
 //! The number of decimal places of a currency.
 
-#[doc(hidden)]
-pub use crate::compat::currency::*;
-
 /// Returns the ISO 4217 exponent of a currency's minor unit, or 2 for an unknown code.
 #[must_use]
 pub fn decimal_places(currency: &str) -> u32 {

@@ -15,7 +15,6 @@
 //! machine-readable formats (calendars, feeds, structured data) use English or the event's own language.
 
 mod check;
-mod compat;
 mod coverage;
 pub mod currency;
 mod date_time;
@@ -34,8 +33,6 @@ use std::fmt::Display;
 
 use fluent_bundle::FluentArgs as MessageArguments;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use check::Finding;
 pub use coverage::{Coverage, LanguageReport, built_in_source, check_languages};
 pub use date_time::FormattedTime;

@@ -9,15 +9,12 @@
 
 mod apple;
 mod client;
-mod compat;
 mod google;
 mod key;
 mod pass;
 
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use apple::{AppleWalletClient, PushOutcome};
 pub use google::GoogleWalletClient;
 use http::StatusCode;

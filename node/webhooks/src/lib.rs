@@ -12,15 +12,12 @@
 //! SMS and push messages are sent to the operator's [`SmsPushRelay`] in the same format. The [`Downloader`] fetches
 //! images with the same SSRF protection.
 
-mod compat;
 mod download;
 mod payload;
 mod relay;
 mod sender;
 pub mod ssrf;
 
-#[doc(hidden)]
-pub use crate::compat::*;
 pub use download::{DownloadError, Downloader};
 pub use payload::{Amount, BookingPrices, PayloadData, PayloadLine, PayloadTaxTotal, WebhookPayload};
 pub use relay::{RelayConfigError, RelayMessage, SmsPushRelay};

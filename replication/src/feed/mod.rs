@@ -85,8 +85,6 @@ pub use self::object::{
 };
 pub use self::store::{FeedStore, FeedStoreOptions};
 use self::task::FeedTask;
-#[doc(hidden)]
-pub use crate::compat::feed::*;
 use crate::gossip::Gossip;
 use crate::identity::{GroupId, NodeId};
 use crate::store::Pause;

@@ -39,8 +39,6 @@ use tokio_util::task::AbortOnDropHandle;
 pub use self::leader_hint::{LeaderHint, find_leader_hint, leader_hint_key, leader_hint_value};
 use self::socket::GossipTransport;
 use self::task::GossipTask;
-#[doc(hidden)]
-pub use crate::compat::gossip::*;
 use crate::identity::NodeId;
 use crate::membership::{Members, Membership};
 use crate::transport::{Dispatcher, Transport};

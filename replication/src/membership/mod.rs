@@ -55,8 +55,6 @@ use tokio_util::task::AbortOnDropHandle;
 use self::identity::MemberIdentity;
 pub use self::neighbors::NEIGHBORS_MAX;
 use self::task::{MembershipTask, TaskInput};
-#[doc(hidden)]
-pub use crate::compat::membership::*;
 use crate::identity::NodeId;
 use crate::transport::{Dispatcher, TrafficKind, Transport};
 

@@ -5,8 +5,6 @@ mod disk;
 mod recorder;
 mod rng;
 
-#[doc(hidden)]
-pub use crate::compat::testing::*;
 pub use crate::feed::fuzz::{check_feed_frame, sample_feed_frames};
 pub use crate::group::fuzz::{check_group_frame, sample_group_frames};
 pub use disk::{PowerSupply, SimulatedDisk, corrupt_pages};

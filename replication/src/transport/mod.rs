@@ -41,8 +41,6 @@ pub use self::quic::{
     QuicTransport, RejectionReason, send_join_request,
 };
 pub use self::restart_tracking::{PeerStarts, StartComparison};
-#[doc(hidden)]
-pub use crate::compat::transport::*;
 use crate::identity::NodeId;
 
 /// The maximum size of a datagram in bytes, excluding its kind. This fits in a QUIC datagram on any path.

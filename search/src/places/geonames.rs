@@ -12,8 +12,6 @@ use rawzip::{CompressionMethod, ZipArchive};
 
 use super::table::{IMPORTED_TABLE, PlaceTable};
 use super::{Country, Point, PostalCode};
-#[doc(hidden)]
-pub use crate::compat::places::geonames::*;
 use crate::fold::fold;
 
 /// File name of the table in the data folder.

@@ -19,8 +19,6 @@ mod resolver;
 mod table;
 mod us;
 
-#[doc(hidden)]
-pub use crate::compat::places::*;
 pub use address::{Address, AddressResolutionError};
 pub use cities::CityName;
 pub use countries::Country;

@@ -34,8 +34,6 @@ use super::gateway::PaymentTotals;
 use super::history::{Operation, Reply, SeatAction, is_linearizable};
 use super::situation::Situation;
 use super::trace::{Trace, note};
-#[doc(hidden)]
-pub use crate::compat::cluster::auditor::*;
 
 /// Maximum number of violations recorded. One is enough to fail the run.
 const VIOLATIONS_MAX: usize = 20;

@@ -29,8 +29,6 @@ use super::frontend::{ClientRequest, ClientResponse, NodeEndpoints, RequestError
 use super::gateway::{CARD_DECLINED, CARD_OK, CARD_SLOW};
 use super::history::{Reply, SeatAction};
 use super::trace::{Trace, note};
-#[doc(hidden)]
-pub use crate::compat::cluster::customers::*;
 
 /// Number of past requests that a customer remembers in order to repeat them.
 const PAST_REQUESTS_MAX: usize = 8;

@@ -5,8 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::cluster::gateway::*;
 use axum::http::HeaderMap;
 use futures_util::FutureExt as _;
 use jiff::Timestamp;

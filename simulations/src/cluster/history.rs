@@ -7,8 +7,6 @@
 //!
 //! An operation without a response may have taken effect at any time after its start, or not at all.
 
-#[doc(hidden)]
-pub use crate::compat::cluster::history::*;
 use std::collections::BTreeSet;
 
 /// Identifies the owner of a seat by the secret of the request that held it.

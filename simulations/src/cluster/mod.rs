@@ -62,5 +62,3 @@ pub mod situation;
 pub mod trace;
 mod waits;
 pub mod world;
-#[doc(hidden)]
-pub use crate::compat::cluster::*;

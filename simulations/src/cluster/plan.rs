@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::cluster::plan::*;
 use marquee_node::levels;
 use marquee_replication::testing::SeededRng;
 use marquee_replication::transport::LinkConditions;

@@ -30,8 +30,6 @@ use tracing_subscriber::registry::LookupSpan;
 
 use super::plan::{Fault, Plan, PlanConstraints};
 use super::world::{GroupLeader, World};
-#[doc(hidden)]
-pub use crate::compat::cluster::situation::*;
 
 /// Precedes the list of situations in the output of a run.
 const REPORT_PREFIX: &str = "reached [";

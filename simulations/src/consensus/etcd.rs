@@ -18,8 +18,6 @@ use marquee_launcher::Process;
 
 use super::COMMAND_BYTES;
 use super::measure::{Measurement, measure};
-#[doc(hidden)]
-pub use crate::compat::consensus::etcd::*;
 
 const MEMBER_COUNT: usize = 3;
 /// Maximum number of connections shared by the callers.

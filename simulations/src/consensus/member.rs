@@ -24,8 +24,6 @@ use tokio::sync::watch;
 
 use super::measure::{Measurement, measure};
 use super::{COMMAND_BYTES, Workload};
-#[doc(hidden)]
-pub use crate::compat::consensus::member::*;
 use crate::pipeline::{Pipeline, STADIUM_SEATS, Stadium, propose};
 
 /// First argument that makes the program run as a member. Its [`MemberConfig`] follow as JSON.

@@ -10,8 +10,6 @@ pub mod etcd;
 pub mod measure;
 pub mod member;
 
-#[doc(hidden)]
-pub use crate::compat::consensus::*;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 

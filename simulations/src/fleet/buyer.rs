@@ -8,8 +8,6 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-#[doc(hidden)]
-pub use crate::compat::fleet::buyer::*;
 use crate::load::connection::Connection;
 use crate::load::customer::{AcquiredSeats, has_valid_tickets};
 use crate::load::request::Request;

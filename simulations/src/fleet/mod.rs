@@ -26,8 +26,6 @@ use marquee_launcher::Process;
 use serde_json::{Value, json};
 
 pub use self::network::FleetNetwork;
-#[doc(hidden)]
-pub use crate::compat::fleet::*;
 use crate::load::session::Session;
 use crate::node::Login;
 

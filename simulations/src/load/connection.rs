@@ -8,8 +8,6 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::request::Request;
-#[doc(hidden)]
-pub use crate::compat::load::connection::*;
 
 /// Response timeout.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);

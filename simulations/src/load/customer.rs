@@ -7,8 +7,6 @@ use std::time::{Duration, Instant};
 use super::connection::{Connection, ExchangeError};
 use super::request::Request;
 use super::responses::{HoldResponse, Order, QueuePlace, problem_code};
-#[doc(hidden)]
-pub use crate::compat::load::customer::*;
 
 /// How long an order may await payment before it counts as unanswered.
 const PAYMENT_TIMEOUT: Duration = Duration::from_secs(30);

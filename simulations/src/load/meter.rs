@@ -5,8 +5,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-#[doc(hidden)]
-pub use crate::compat::load::meter::*;
 use hdrhistogram::Histogram;
 
 /// Maximum number of time slices.

@@ -10,5 +10,3 @@ pub mod report;
 pub mod request;
 pub mod responses;
 pub mod session;
-#[doc(hidden)]
-pub use crate::compat::load::*;

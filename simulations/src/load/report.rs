@@ -8,8 +8,6 @@ use serde::Serialize;
 
 use super::audit::Findings;
 use super::meter::LoadStats;
-#[doc(hidden)]
-pub use crate::compat::load::report::*;
 
 /// Results of one scenario.
 #[derive(Debug, Clone, Serialize)]

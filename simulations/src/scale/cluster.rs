@@ -18,8 +18,6 @@ use tokio::time::{Instant, sleep};
 
 use super::network::WorldNetwork;
 use super::periodic;
-#[doc(hidden)]
-pub use crate::compat::scale::cluster::*;
 
 /// Polling interval for conditions.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);

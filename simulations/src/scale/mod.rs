@@ -11,5 +11,3 @@ pub mod geography;
 pub mod network;
 mod periodic;
 pub mod plot;
-#[doc(hidden)]
-pub use crate::compat::scale::*;

@@ -5,8 +5,6 @@ use std::fmt::Write as _;
 use marquee_replication::transport::TrafficKind;
 
 use super::cluster::ScaleMeasurement;
-#[doc(hidden)]
-pub use crate::compat::scale::plot::*;
 use crate::load::chart::{STYLE, draw_grid_line, draw_text};
 
 const WIDTH: f64 = 860.0;

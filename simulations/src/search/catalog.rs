@@ -17,8 +17,6 @@ use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use super::words::{
     ADJECTIVES, FIRST_NAMES, LAST_NAMES, NOUNS, SENTENCE_BEGINNINGS, SENTENCE_ENDS, VENUE_NAMES,
 };
-#[doc(hidden)]
-pub use crate::compat::search::catalog::*;
 
 /// Average number of events per venue.
 const EVENTS_PER_VENUE: u32 = 10;

@@ -11,8 +11,6 @@ use marquee_search::query::{LocationConstraint, Query};
 
 use super::catalog::{Catalog, Event};
 use super::queries::{RADIUS_KM, SearchQuery};
-#[doc(hidden)]
-pub use crate::compat::search::measure::*;
 
 /// Number of events updated one at a time to measure indexing latency.
 const UPDATED_EVENT_COUNT: usize = 200;

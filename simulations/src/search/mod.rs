@@ -13,5 +13,3 @@ pub mod postgres;
 pub mod queries;
 pub mod report;
 mod words;
-#[doc(hidden)]
-pub use crate::compat::search::*;

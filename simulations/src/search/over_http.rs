@@ -32,8 +32,6 @@ use tokio::time::Instant;
 
 use super::catalog::{self, Catalog};
 use super::queries::{RADIUS_KM, SearchQuery};
-#[doc(hidden)]
-pub use crate::compat::search::over_http::*;
 use crate::load::connection::Connection;
 use crate::load::request::Request;
 

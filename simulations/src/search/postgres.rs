@@ -17,8 +17,6 @@ use postgres::{Client, Config, NoTls, SimpleQueryMessage};
 use super::catalog::Catalog;
 use super::measure::{Latencies, QueryKind};
 use super::queries::{RADIUS_KM, SearchQuery};
-#[doc(hidden)]
-pub use crate::compat::search::postgres::*;
 
 /// Directory of the Postgres binaries in Debian's package.
 const BIN_DIR: &str = "/usr/lib/postgresql/15/bin";

@@ -17,8 +17,6 @@ mod candidates;
 mod geography;
 mod ranking;
 
-#[doc(hidden)]
-pub use crate::compat::geo::*;
 pub use candidates::{
     CandidateNode, CandidateSource, GeoRouter, NodeList, StandaloneNode, local_candidate, public_url,
 };

@@ -25,8 +25,6 @@ use tokio::time::Instant;
 
 use super::batch::SnapshotSource;
 use super::{MoveError, conflicts, takeover};
-#[doc(hidden)]
-pub use crate::compat::migration::drill::*;
 use crate::context::NodeContext;
 use crate::queries::venues::{ConflictsQuery, SeatOwnersQuery, order_seats};
 use crate::replica::{Clock, Replica, ReplicaOptions};

@@ -55,8 +55,6 @@ use marquee_state::directory::Placement;
 use marquee_state::levels;
 use next_step::{NextStep, next_step};
 
-#[doc(hidden)]
-pub use crate::compat::migration::*;
 use crate::replica::{Failure, Replica};
 use crate::workers::Worker;
 

@@ -26,8 +26,6 @@ use super::batch::{self, SnapshotSource, SourceState};
 use super::coordinator::MoveCoordinator;
 use super::progress::MovePhase;
 use super::{CHECK_INTERVAL, MoveError};
-#[doc(hidden)]
-pub use crate::compat::migration::takeover::*;
 use crate::context::NodeContext;
 use crate::queries::ReadQuery;
 use crate::queries::extended::ExtendedQuery;

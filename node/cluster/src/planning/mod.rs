@@ -21,8 +21,6 @@ pub use takeover::{ReplicaPosition, ReplicaPositions, TakeoverTarget};
 
 pub(crate) use self::rules::check_residency;
 use super::rebalancer::rebalance_replicas;
-#[doc(hidden)]
-pub use crate::compat::planning::*;
 
 /// Maximum number of replicas per group. The directory rejects more.
 const REPLICAS_MAX: usize = 7;

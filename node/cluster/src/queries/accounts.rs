@@ -7,8 +7,6 @@ use marquee_state::reviews::Review;
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-#[doc(hidden)]
-pub use crate::compat::queries::accounts::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Looks up an account by id.

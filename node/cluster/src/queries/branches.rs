@@ -13,8 +13,6 @@ use marquee_ledger::{AccountId, AllotmentId, OfficeId, record};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-#[doc(hidden)]
-pub use crate::compat::queries::branches::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Maximum number of new or changed allotments whose details one response includes.

@@ -7,8 +7,6 @@ use marquee_state::messages::{MailboxId, Message, OptOuts, Topic};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-#[doc(hidden)]
-pub use crate::compat::queries::messages::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Lists the messages sent to an e-mail address about an order.

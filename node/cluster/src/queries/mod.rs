@@ -109,8 +109,6 @@ use venues::{
 use waitlist::{WaitlistEntryQuery, WaitlistMessagesQuery};
 use webhooks::SubscribedEventsQuery;
 
-#[doc(hidden)]
-pub use crate::compat::queries::*;
 use crate::migration::progress::MoveProgress;
 use crate::placement_check::{GroupHoldings, HoldingsQuery};
 use crate::replica::{Failure, Replica, Snapshot};

@@ -8,8 +8,6 @@ use marquee_ledger::{Currency, EventId, Order, OrderId, PerformanceId, TicketId}
 use serde::{Deserialize, Serialize};
 
 use super::{ReadQuery, distinct_venues};
-#[doc(hidden)]
-pub use crate::compat::queries::orders::*;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::order_search::{self, OrderSearchPage, OrderSearchQuery};
 use crate::reports::revenue::{self, RevenueTotals};

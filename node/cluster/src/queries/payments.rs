@@ -8,8 +8,6 @@ use marquee_ledger::{Money, Order, OrderId};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-#[doc(hidden)]
-pub use crate::compat::queries::payments::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Number of tasks read at a time.

@@ -7,8 +7,6 @@ use marquee_ledger::stock::Stock;
 use serde::{Deserialize, Serialize};
 
 use super::{ReadQuery, distinct_venues};
-#[doc(hidden)]
-pub use crate::compat::queries::sales::*;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::sales::{self, DayRange, SalesSummary, SeatSalesCounts};
 

@@ -6,8 +6,6 @@ use marquee_state::support::{Conversation, ConversationStatus, QueueCursor, Supp
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-#[doc(hidden)]
-pub use crate::compat::queries::support::*;
 use crate::replica::{Failure, Replica, Snapshot};
 use crate::reports::order_search::Keywords;
 

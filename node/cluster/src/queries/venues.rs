@@ -12,8 +12,6 @@ use marquee_state::catalog::migration::{ChangedRecord, RecordId};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-#[doc(hidden)]
-pub use crate::compat::queries::venues::*;
 use crate::migration::conflicts::changes_to_review;
 use crate::migration::progress::{MovePhase, MoveProgress};
 use crate::replica::{Failure, Replica, Snapshot};

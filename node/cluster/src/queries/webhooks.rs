@@ -5,8 +5,6 @@ use marquee_state::webhooks::{Endpoint, EndpointExtension, WebhookEventTypes};
 use serde::{Deserialize, Serialize};
 
 use super::ReadQuery;
-#[doc(hidden)]
-pub use crate::compat::queries::webhooks::*;
 use crate::replica::{Failure, Replica, Snapshot};
 
 /// Fetches the event types that any of an account's webhook endpoints subscribes to.

@@ -8,8 +8,6 @@ use marquee_ledger::{Currency, FatalError, Order, OrderId, PerformanceId, SalesT
 use serde::{Deserialize, Serialize};
 
 use super::SCAN_BATCH_SIZE;
-#[doc(hidden)]
-pub use crate::compat::revenue::seller_refund_amount;
 use crate::replica::Failure;
 
 /// Revenue and order totals of one or more performances.

@@ -24,8 +24,6 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::workers::*;
 use futures_util::FutureExt;
 use futures_util::future::{OptionFuture, join_all};
 use health::Health;

@@ -2,8 +2,6 @@
 
 use std::ops::RangeInclusive;
 
-#[doc(hidden)]
-pub use crate::compat::drawing::bounds::*;
 use marquee_ledger::layout::ROW_SEATS_MAX;
 
 /// Maximum number of sections per hall.

@@ -1,7 +1,5 @@
 //! The JSON schema of drawings.
 
-#[doc(hidden)]
-pub use crate::compat::drawing::form::*;
 use marquee_state::sanitize::strip_invisible;
 use serde::{Deserialize, Deserializer, Serialize};
 use utoipa::ToSchema;

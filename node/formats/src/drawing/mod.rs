@@ -26,8 +26,6 @@ mod part_limit;
 mod stadium_bowl;
 mod tables;
 
-#[doc(hidden)]
-pub use crate::compat::drawing::*;
 pub use form::Drawing;
 pub use from_seat_map::to_drawing;
 pub use map_builder::build_seat_map;

@@ -1,7 +1,5 @@
 //! Lenient parsing of amounts of money.
 
-#[doc(hidden)]
-pub use crate::compat::forms::amount::*;
 use marquee_ledger::Currency;
 use marquee_state::sanitize::normalize_to_ascii;
 use marquee_texts::currency::decimal_places;

@@ -14,8 +14,6 @@ pub mod series;
 pub mod terms;
 pub mod venue;
 
-#[doc(hidden)]
-pub use crate::compat::forms::*;
 pub use event::EventForm;
 pub use partial_terms::PartialTermsForm;
 pub use rules::RulesForm;

@@ -9,8 +9,6 @@ use jiff::{SignedDuration, Timestamp};
 use marquee_ledger::plural::counted;
 use marquee_state::catalog::validation::{self, FieldFaults};
 
-#[doc(hidden)]
-pub use crate::compat::forms::series::*;
 use crate::datetime::{self, ParseDateTimeError};
 
 /// Maximum number of performances created at once.

@@ -19,8 +19,6 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::amount::normalize_currency_code;
-#[doc(hidden)]
-pub use crate::compat::forms::terms::*;
 use crate::datetime;
 
 /// Codes starting with X that are multinational currencies. The other X codes are metals, funds and test

@@ -10,8 +10,6 @@ use utoipa::ToSchema;
 
 use super::macros::form;
 use super::rules::{TaxForm, nullable};
-#[doc(hidden)]
-pub use crate::compat::forms::venue::*;
 
 form! {
     /// A venue. Used in both requests and responses.

@@ -23,8 +23,6 @@ use super::images::{ImageUrls, ImportedItem, extract_image_url};
 use super::patch::{PriceScope, TermsPatch};
 use super::source::SourceFile;
 use super::start_time::StartTime;
-#[doc(hidden)]
-pub use crate::compat::import::check::*;
 use crate::drawing::build_seat_map;
 use crate::forms::{EventForm, TermsForm, VenueForm, deserialize};
 use crate::json_document::{JsonDocument, JsonLimits, JsonValue};

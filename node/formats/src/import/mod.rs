@@ -55,8 +55,6 @@ pub mod source;
 mod start_time;
 mod upload;
 
-#[doc(hidden)]
-pub use crate::compat::import::*;
 pub use check::{CheckedImport, check};
 pub use diagnostic::Diagnostic;
 pub use encoding::{Encoding, UnknownEncoding};

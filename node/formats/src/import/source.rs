@@ -7,8 +7,6 @@ use std::path::{Path, PathBuf};
 use rust_embed::RustEmbed;
 
 use super::encoding::Encoding;
-#[doc(hidden)]
-pub use crate::compat::import::source::*;
 
 /// Magic bytes of ZIP archives, such as `.xlsx`, `.ods` and `.numbers` files.
 pub(crate) const ZIP_SIGNATURE: &[u8] = b"PK\x03\x04";

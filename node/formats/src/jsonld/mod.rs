@@ -28,8 +28,6 @@ mod write;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::jsonld::*;
 pub use html::is_html_page;
 pub(crate) use read::read_into;
 pub use read::{JsonLdParams, parse_terms, read};

@@ -34,8 +34,6 @@ mod write;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::pretix::*;
 pub use read::{ImportedSeatingPlan, PlanDocument, read};
 pub use write::{LostFeatures, write};
 

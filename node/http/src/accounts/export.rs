@@ -27,8 +27,6 @@ use crate::accounts::sessions::SessionInfoBody;
 use crate::accounts::{AccountBody, account_body};
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::reviews::ReviewBody;
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::export_response;
 use crate::extract::VerifiedClaims;
 use crate::messaging::announcements::AnnouncementBody;
 use crate::messaging::notifications::{EmailPreferencesBody, NotificationBody};

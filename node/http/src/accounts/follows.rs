@@ -12,8 +12,6 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::follower_email_language;
 use crate::extract::{Caller, Id, IdempotencyKey, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;

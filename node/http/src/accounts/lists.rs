@@ -13,8 +13,6 @@ use marquee_state::keys::random_bytes;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::{can_query_lists, edit_list};
 use crate::extract::{Caller, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;

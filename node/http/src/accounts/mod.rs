@@ -30,10 +30,6 @@ use super::extract::{
 use super::problem::Problem;
 use super::routing::Routes;
 use super::{App, kinds, routes};
-#[doc(hidden)]
-pub use crate::compat::accounts::*;
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::start_password_attempt;
 use crate::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {

@@ -13,8 +13,6 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{TargetAccount, deserialize_password};
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::confirm;
 use crate::extract::{Caller, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;

@@ -11,8 +11,6 @@ use marquee_services::{RequestContext, audit_log};
 use marquee_state::audit::{AuditFilter, PLATFORM_LOG};
 use serde::Deserialize;
 
-#[doc(hidden)]
-pub use crate::compat::seller_use_cases::find_entries;
 use crate::extract::{Access, PagedList, Pagination, Query};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;

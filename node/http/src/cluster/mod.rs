@@ -61,8 +61,6 @@ use super::extract::{Caller, IdempotencyKey, Json, Query, VerifiedClaims};
 use super::problem::Problem;
 use super::routing::Routes;
 use super::{App, kinds, routes};
-#[doc(hidden)]
-pub use crate::compat::cluster::*;
 use crate::routing::erased_handler::routes;
 
 /// Default number of venues in the cluster status.

@@ -31,8 +31,6 @@ mod path;
 mod shop;
 mod storefront;
 
-#[doc(hidden)]
-pub use crate::compat::extract::*;
 pub(crate) use access::acting_organization;
 pub use access::{Access, ORGANIZATION_COOKIE, ORGANIZATION_HEADER, selected_organization};
 pub(crate) use body::{BatchJson, UploadLimit, read_body};

@@ -11,10 +11,6 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-#[doc(hidden)]
-pub use crate::compat::seller_use_cases::{
-    default_reply_to, load_announcements, queue_announcement, require_email_enabled, validate_announcement,
-};
 use crate::extract::{Id, IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;

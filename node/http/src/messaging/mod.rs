@@ -5,6 +5,3 @@ pub mod notification_text;
 pub mod notifications;
 pub mod preferences;
 pub mod scheduled;
-
-#[doc(hidden)]
-pub use crate::compat::messaging_paths::*;

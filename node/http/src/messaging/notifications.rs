@@ -13,10 +13,6 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::{
-    load_email_opt_outs, load_page, mark_read_up_to, save_email_opt_outs, unread_count,
-};
 use crate::extract::{Caller, IdempotencyKey, Json, PagedList, Pagination};
 use crate::messaging::notification_text::{RenderedNotification, render_notification};
 use crate::problem::Problem;

@@ -14,11 +14,6 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-#[doc(hidden)]
-pub use crate::compat::customer_use_cases::{
-    enabled_channels, load_profile, send_verification_code, send_verification_code_from, update_profile,
-    verify_code,
-};
 use crate::extract::{Caller, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;

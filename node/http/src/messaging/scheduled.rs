@@ -13,10 +13,6 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-#[doc(hidden)]
-pub use crate::compat::seller_use_cases::{
-    find_message, load_messages, remove_message, save_message, validate_message,
-};
 use crate::extract::{Id, IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;
 use crate::routing::Routes;

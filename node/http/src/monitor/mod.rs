@@ -28,8 +28,6 @@ use self::readiness::not_ready_reason;
 pub use self::readiness::report_readiness;
 pub use self::recorder::MetricsRecorder;
 use crate::App;
-#[doc(hidden)]
-pub use crate::compat::monitor::*;
 pub use crate::problem::ProblemCode;
 
 /// Response counters since startup.

@@ -21,8 +21,6 @@ use utoipa::ToSchema;
 
 use super::receipt_layout::build_printout;
 use super::receipts::{TillReceiptBody, load_receipt};
-#[doc(hidden)]
-pub use crate::compat::office::devices::*;
 use crate::{App, Problem, selling::ticket_pdf};
 
 /// Retry interval for a failed device.

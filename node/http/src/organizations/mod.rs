@@ -1,7 +1,6 @@
 //! Organizations: profiles, policies, venue shares and the operator's decisions.
 
 mod api_keys;
-mod compat;
 mod controls;
 mod credentials;
 mod daily_summary;

@@ -27,8 +27,6 @@ pub(crate) use policy::request_cost;
 pub use policy::{Auditing, Caching, RouteFlag, RouteKind, RoutePolicy, Shedding};
 
 use super::routes;
-#[doc(hidden)]
-pub use crate::compat::routing::*;
 
 /// A route's method, path, routing rule, authorization and limits. [`Route::policy`] returns its other columns.
 #[derive(Debug)]

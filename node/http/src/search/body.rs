@@ -23,8 +23,6 @@ use crate::api::availability::AvailabilityBody;
 use crate::api::references::{VenueReference, format_local_time};
 use crate::api::timestamps::format_timestamp;
 use crate::catalog::reviews::RatingBody;
-#[doc(hidden)]
-pub use crate::compat::search::body::*;
 
 /// A page of results.
 #[derive(Debug, Serialize, ToSchema)]

@@ -28,8 +28,6 @@ use super::problem::Problem;
 use super::routing::Routes;
 use super::web::shared_cache::{ListCache, private_response};
 use super::{App, routes};
-#[doc(hidden)]
-pub use crate::compat::search::*;
 use crate::routing::erased_handler::routes;
 
 pub(crate) fn router(app: &App) -> Routes {

@@ -14,8 +14,6 @@ use utoipa::ToSchema;
 
 use super::comparison_job::{BackgroundChoice, ComparisonJobBody};
 use crate::api::timestamps::format_timestamp;
-#[doc(hidden)]
-pub use crate::compat::seller_use_cases::Settlement;
 use crate::extract::{Access, Id, IdempotencyKey, Json, PagedList, Pagination, Query, selected_organization};
 use crate::office::reports::ReportPeriod;
 use crate::routing::Routes;

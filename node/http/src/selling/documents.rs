@@ -12,7 +12,6 @@ use marquee_services::selling::use_cases;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use super::compat::{authorize_document_list, retain_readable, validate_recipient};
 use super::document_pdf::{document_response, render_joined};
 use super::ticket_pdf::named_pdf_response;
 use crate::api::references::MoneyBody;

@@ -7,7 +7,6 @@ use marquee_services::selling::use_cases;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use super::compat::{authorize_booking_erasure, authorize_ticket_erasure};
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;

@@ -12,7 +12,6 @@ use marquee_state::organizations::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use super::compat::submit_kill;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json, PagedList};
 use crate::problem::Problem;

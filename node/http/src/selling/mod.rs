@@ -9,8 +9,6 @@ pub(crate) mod capacity;
 pub mod card_text;
 pub mod checkout_input;
 pub mod comparison_job;
-#[doc(hidden)]
-mod compat;
 pub(crate) mod contacts;
 pub mod customer_actions;
 pub mod customer_export;

@@ -12,7 +12,6 @@ use marquee_services::selling::use_cases;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use super::compat::{admit_hold, enter_queue, room_status};
 use crate::api::availability::RoomTickets;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, RawBody, parse_json};

@@ -18,9 +18,6 @@ use marquee_state::directory::ConfinedOffice;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use super::compat::{
-    authorize_transfer, complete_transfer, complete_transfer_from, load_authorized_ticket,
-};
 use crate::api::references::format_local_time;
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{

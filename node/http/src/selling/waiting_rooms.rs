@@ -11,8 +11,6 @@ use marquee_services::selling::use_cases::authorize_performance;
 use marquee_state::organizations::Permission;
 
 use super::queue::WaitingRoomBody;
-#[doc(hidden)]
-pub use crate::compat::seller_use_cases::{close_room, control_room, schedule_room};
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;

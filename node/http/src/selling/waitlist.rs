@@ -9,7 +9,6 @@ use marquee_state::messages::WaitlistMember;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-pub use super::compat::add_to_waitlist;
 use crate::extract::{Caller, Id, IdempotencyKey, Json};
 use crate::problem::Problem;
 use crate::routing::Routes;

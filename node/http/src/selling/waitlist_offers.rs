@@ -15,7 +15,6 @@ use marquee_state::messages::MessageId;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-pub use super::compat::{WaitlistPartyForm, add_party, load_entry, remove_entry};
 use crate::api::timestamps::format_timestamp;
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::problem::Problem;

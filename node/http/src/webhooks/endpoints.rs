@@ -212,7 +212,6 @@ pub fn organization_webhooks<'a>(app: &'a App, grant: &Grant) -> Result<WebhookE
     Ok(WebhookEndpoints::for_account(&app.replica, grant.organization.owner()))
 }
 
-#[doc(hidden)]
 pub fn validate_url(app: &App, url: &str) -> Result<String, Problem> {
     use_cases::validate_url(app, url)
 }

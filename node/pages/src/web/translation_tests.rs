@@ -230,9 +230,8 @@ const LOCALE_LOSSES: [&str; 6] = [
     "for_language(texts.language())",
 ];
 
-/// The files that use them on purpose: for staff, for invoices, or to keep released functions.
-const COMPLETE_LANGUAGE_FILES: [&str; 8] = [
-    "compat",
+/// The files that use them on purpose: for staff, or for invoices.
+const COMPLETE_LANGUAGE_FILES: [&str; 7] = [
     "http/src/office/fields.rs",
     "http/src/selling/document_pdf.rs",
     "http/src/web/page_locale.rs",

@@ -97,8 +97,6 @@ mod wire;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::sandbox::*;
 pub use client::{Client, ClientOptions};
 pub use faults::Faults;
 pub use server::{SandboxOptions, Server, StartError, WebhookTarget};

@@ -12,8 +12,6 @@ mod lettering;
 mod patterns;
 mod scenes;
 
-#[doc(hidden)]
-pub use crate::compat::art::*;
 use canvas::{Canvas, LIGHTEST_TONE, PALETTES};
 use lettering::PosterTitle;
 use patterns::{

@@ -23,8 +23,6 @@ use super::qr_code::QrMatrix;
 use super::receipt::{PrintoutLine, ReceiptPrintout};
 use super::ticket::{PrintableBooking, PrintableTicket};
 use super::typeface::{FontWeight, sanitize_text};
-#[doc(hidden)]
-pub use crate::compat::escpos::*;
 
 const CHARS_PER_LINE: usize = 42;
 /// Line width in dots. A character of font A is twelve dots wide.

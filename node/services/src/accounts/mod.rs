@@ -43,8 +43,6 @@ use marquee_state::{levels, messages, organizations, reviews, support};
 use zeroize::Zeroizing;
 
 use crate::accounts::signed_links::{AccountLink, LinkAction};
-#[doc(hidden)]
-pub use crate::compat::accounts::*;
 use crate::{messaging::email_preferences, messaging::queueing, webhooks};
 
 /// The batch size for reading unfinished account deletions.

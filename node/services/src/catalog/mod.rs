@@ -23,8 +23,6 @@ pub mod strict_times;
 pub mod terms;
 pub mod venue_updates;
 
-#[doc(hidden)]
-pub use crate::compat::catalog::*;
 use futures_util::FutureExt as _;
 use jiff::{Timestamp, ZonedDateTime};
 use marquee_cluster::audit_notes;

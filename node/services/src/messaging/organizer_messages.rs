@@ -175,7 +175,6 @@ pub fn validate_announcement(
 }
 
 /// Validates a scheduled message, and checks that the caller owns the event.
-#[doc(hidden)]
 pub fn validate_message(
     context: &RequestContext,
     event: EventId,
@@ -269,7 +268,6 @@ pub fn upcoming_performances(context: &RequestContext, event: EventId) -> Vec<Pe
 }
 
 /// Queues the announcement. Repeating the call with the same id sends it only once.
-#[doc(hidden)]
 #[compile_once]
 pub async fn queue_announcement(
     node: &dyn NodeServices,
@@ -291,7 +289,6 @@ pub async fn queue_announcement(
 }
 
 /// Returns the caller's announcements for a performance, newest first.
-#[doc(hidden)]
 pub fn load_announcements(
     node: &dyn NodeServices,
     by: &Claims,
@@ -304,7 +301,6 @@ pub fn load_announcements(
 }
 
 /// Creates or replaces the scheduled message with this id.
-#[doc(hidden)]
 #[compile_once]
 pub async fn save_message(
     node: &dyn NodeServices,
@@ -328,7 +324,6 @@ pub async fn save_message(
 }
 
 /// Returns the caller's scheduled messages for an event, in sending order.
-#[doc(hidden)]
 pub fn load_messages(
     node: &dyn NodeServices,
     by: &Claims,
@@ -342,7 +337,6 @@ pub fn load_messages(
 }
 
 /// Deletes a scheduled message. Messages already sent are unaffected.
-#[doc(hidden)]
 pub async fn remove_message(
     node: &dyn NodeServices,
     by: &Claims,

@@ -65,7 +65,6 @@ pub async fn send_verification_code(context: &RequestContext, typed: &str) -> Re
     send_code_from(context, context.buyer_network(), typed).await
 }
 
-#[doc(hidden)]
 #[compile_once]
 pub async fn send_code_from(
     context: &RequestContext,

@@ -24,8 +24,6 @@ use marquee_state::levels;
 use tokio::time::{sleep, timeout};
 
 use super::read_ledger;
-#[doc(hidden)]
-pub use crate::compat::office::branches::*;
 use crate::selling::{SalesError, unexpected_outcome};
 
 /// The pause between two rounds.

@@ -22,8 +22,6 @@ use ring::digest::{SHA256, digest};
 
 use super::tills::Clerk;
 use super::{has_after_sales_rules, office_level, read_ledger, staff, submit_action};
-#[doc(hidden)]
-pub use crate::compat::office::door::*;
 use crate::selling::codes::{TicketClaims, TicketKeys};
 use crate::selling::{SalesError, unexpected_outcome};
 use crate::{Problem, RequestContext};

@@ -45,8 +45,6 @@ use marquee_state::levels;
 use marquee_state::partition::Partition;
 
 use self::customer_picks::SaleCustomer;
-#[doc(hidden)]
-pub use crate::compat::office::*;
 use crate::organizations::suspension;
 use crate::selling::{SalesError, unexpected_outcome};
 

@@ -9,8 +9,6 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::office::printer::*;
 use marquee_compile_once::compile_once;
 use marquee_print::escpos::{
     PROGRESS_REQUEST, PrinterStatus, STATUS_REQUEST, STATUS_RESPONSE_LEN, is_progress_response,

@@ -23,8 +23,6 @@ use marquee_state::catalog::entity::Performance;
 
 use super::reservations::OpenReservation;
 use super::{read_ledger, staff};
-#[doc(hidden)]
-pub use crate::compat::office::search::*;
 
 /// Maximum number of performances that one page of a venue-wide search reads.
 const PERFORMANCES_PER_PAGE_MAX: usize = 500;

@@ -18,8 +18,6 @@ use marquee_state::organizations::{Permission, Resource};
 use super::read_ledger;
 use crate::access;
 use crate::accounts;
-#[doc(hidden)]
-pub use crate::compat::office::staff::*;
 
 /// An office member's API key or invitation: `mqk.OFFICE.MEMBER.SECRET`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -157,7 +155,6 @@ pub fn is_office_manager(replica: &Replica, claims: &Claims, venue: &Venue) -> b
 
 /// Returns whether an account is an operator or the organizer who created the venue. It ignores teams and
 /// security policies, so use [`is_office_manager`] instead.
-#[doc(hidden)]
 #[must_use]
 pub fn may_manage_offices(claims: &Claims, venue: &Venue) -> bool {
     claims.roles.contains(Role::Operator)

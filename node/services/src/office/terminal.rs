@@ -3,8 +3,6 @@
 
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::office::terminal::*;
 use futures_util::future::BoxFuture;
 use marquee_config::TerminalKind;
 use marquee_ledger::Money;

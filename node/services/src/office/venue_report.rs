@@ -45,7 +45,6 @@ pub async fn load(
     read(context.node(), venue, period).await
 }
 
-#[doc(hidden)]
 #[compile_once]
 pub async fn read(
     node: &dyn NodeServices,

@@ -84,8 +84,6 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::outbox::*;
 use arc_swap::ArcSwap;
 pub(crate) use charges::is_card_decline;
 pub(crate) use comparison_job::compare_or_resume;

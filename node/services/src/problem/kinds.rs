@@ -1,9 +1,6 @@
 //! Every kind of problem that the API reports. Error responses and their documentation are both generated
 //! from this list.
 
-#[doc(hidden)]
-pub use crate::compat::problem_kinds::*;
-
 /// A kind of problem.
 #[derive(Debug)]
 pub struct ProblemKind {

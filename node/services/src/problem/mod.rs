@@ -22,8 +22,6 @@ use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use self::kinds::ProblemKind;
-#[doc(hidden)]
-pub use crate::compat::problem_names::*;
 
 /// The media type of problem documents.
 pub const PROBLEM_JSON: &str = "application/problem+json";

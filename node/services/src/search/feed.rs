@@ -61,7 +61,6 @@ pub async fn recommend(context: &RequestContext, options: FeedOptions) -> Result
 }
 
 /// Like [`recommend`], for released functions that have no [`RequestContext`].
-#[doc(hidden)]
 #[compile_once]
 pub async fn recommend_for(
     node: &dyn NodeServices,

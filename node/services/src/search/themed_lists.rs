@@ -50,7 +50,6 @@ pub struct ThemedLists {
 }
 
 /// Use [`PublicAvailability::is_nearly_sold_out`]. This function also counts seats that the public cannot buy.
-#[doc(hidden)]
 #[must_use]
 pub const fn is_nearly_sold_out(free: SeatAvailability) -> bool {
     free.free > 0 && free.free <= free.capacity / 10

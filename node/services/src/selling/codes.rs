@@ -18,8 +18,6 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-#[doc(hidden)]
-pub use crate::compat::selling::codes::*;
 use data_encoding::BASE64URL_NOPAD;
 use ed25519_dalek::{Signature, Signer, SigningKey, VerifyingKey};
 use marquee_ledger::office::closing::default_closing_ms;

@@ -16,8 +16,6 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 
 use super::table_detection;
-#[doc(hidden)]
-pub use crate::compat::selling::hall::*;
 
 /// The total number of seats in cached maps, at about 70 bytes each.
 const MAX_CACHED_SEATS: u64 = 500_000;

@@ -28,8 +28,6 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::live::{LiveUpdates, SeatSnapshot, SeatWatch};
-#[doc(hidden)]
-pub use crate::compat::selling::mirror::*;
 
 /// The timeout for starting a subscription.
 const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -82,8 +82,6 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-#[doc(hidden)]
-pub use crate::compat::selling::*;
 use arc_swap::ArcSwap;
 use codes::TicketKeys;
 use hall::{HallMap, HallMapCache};

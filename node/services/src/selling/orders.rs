@@ -17,8 +17,6 @@ use marquee_state::levels;
 use tokio::time::Instant;
 
 use super::{SalesError, SalesService, unexpected_outcome};
-#[doc(hidden)]
-pub use crate::compat::selling::orders::*;
 
 /// An order with its receipt: the journal's hash chain link that proves the order's current state.
 #[derive(Debug, Clone)]

@@ -12,8 +12,6 @@ use super::order_lists::OrderFilter;
 use super::orders::OrderWithReceipt;
 use super::permissions::CallerCredentials;
 use super::{SalesError, SalesService, unexpected_outcome};
-#[doc(hidden)]
-pub use crate::compat::selling::tickets::*;
 
 impl SalesService {
     /// Returns a ticket's code if the ticket is valid and the caller may use it. Unlike `TicketKeys::code`,

@@ -34,8 +34,6 @@ use marquee_state::support::{
 };
 
 use crate::access;
-#[doc(hidden)]
-pub use crate::compat::support::*;
 use crate::selling::permissions::CallerCredentials;
 
 /// The timeout per group when querying all groups.

@@ -7,8 +7,6 @@ pub mod delivery;
 mod prices;
 pub mod use_cases;
 
-#[doc(hidden)]
-pub use crate::compat::webhooks::*;
 use marquee_cluster::pacing::{Lane, SLICE_COST};
 use marquee_cluster::queries::webhooks::EndpointCreatorsQuery;
 use marquee_cluster::replica::{Failure, Replica};

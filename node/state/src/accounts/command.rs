@@ -15,8 +15,6 @@ use super::roles::Roles;
 use super::second_factor::{OneTimeCode, SecondFactorAction};
 use super::tokens::SessionId;
 use super::user_agent::UserAgent;
-#[doc(hidden)]
-pub use crate::compat::accounts::command::*;
 
 /// The maximum number of sessions per account. Opening another ends the least recently used one.
 pub const SESSIONS_MAX: usize = 20;

@@ -12,9 +12,6 @@ use marquee_search::fold::fold;
 use redb::{ReadableTable, Table};
 use serde::Deserialize;
 
-#[doc(hidden)]
-pub use crate::compat::accounts::follows::*;
-
 /// The maximum number of follows per account.
 pub const FOLLOWS_MAX: usize = 500;
 /// The maximum length of a performer's name, in characters.

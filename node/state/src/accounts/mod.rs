@@ -39,8 +39,6 @@ mod tests;
 pub mod tokens;
 pub mod user_agent;
 
-#[doc(hidden)]
-pub use crate::compat::accounts::*;
 pub use command::{Change, Command, Outcome, Refusal};
 pub use email::{EmailAddress, shard_of};
 pub use email_state::EmailState;

@@ -23,8 +23,6 @@ use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
 use super::email::EmailAddress;
-#[doc(hidden)]
-pub use crate::compat::accounts::passwords::*;
 
 /// The minimum password length, in characters.
 pub const CHARS_MIN: usize = 8;

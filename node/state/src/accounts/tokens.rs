@@ -21,8 +21,6 @@ use serde::Deserialize;
 
 use super::revocations::Revocations;
 use super::roles::Roles;
-#[doc(hidden)]
-pub use crate::compat::accounts::tokens::*;
 use crate::directory::{KeyKind, SharedDirectoryView};
 use crate::key_ring::KeyRing;
 use crate::keys::{KeyError, KeyFolder, PublicKeys};

@@ -9,8 +9,6 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use super::seat_map::SeatMap;
-#[doc(hidden)]
-pub use crate::compat::catalog::best_seats::*;
 
 /// The position of a cinema's best seats, as a fraction of the distance from the front row to the last.
 const CINEMA_FOCAL_DEPTH: f64 = 2.0 / 3.0;

@@ -17,8 +17,6 @@ use super::migration::CatalogMigrationStep;
 use super::publication::{PROMOTED_EVENTS_MAX, PublicationAction};
 use super::rules::RuleChange;
 use super::seat_map::SeatMap;
-#[doc(hidden)]
-pub use crate::compat::catalog::command::*;
 use crate::quoted::QuotedText;
 use crate::reviews::RatingSummary;
 

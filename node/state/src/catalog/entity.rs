@@ -21,8 +21,6 @@ use serde::Deserialize;
 
 use super::presentation::{CatalogImage, EventPresentation};
 use super::rules::TaxSetting;
-#[doc(hidden)]
-pub use crate::compat::catalog::entity::*;
 use crate::levels;
 
 /// The metadata common to all entities.
@@ -209,7 +207,6 @@ impl EventDetails {
     }
 
     /// The required feature level, considering only fields up to level 8. Use [`Stored::required_level`].
-    #[doc(hidden)]
     #[must_use]
     pub const fn level(&self) -> Level {
         match (self.reminder_hours, self.subtitle_languages.is_empty()) {
@@ -281,7 +278,6 @@ impl Schedule {
         Self { starts_at_ms: 1, doors_at_ms: None, on_sale_from_ms: 0, on_sale_until_ms: 1, occupancy: None };
 
     /// The required feature level, considering only fields up to level 8. Use [`Stored::required_level`].
-    #[doc(hidden)]
     #[must_use]
     pub const fn level(&self) -> Level {
         if self.occupancy.is_none() { Level::FIRST } else { levels::HALL_OCCUPANCY }

@@ -9,8 +9,6 @@
 //! current view. After settling, the new group publishes all of the venue's entities again, with higher
 //! sequence numbers (*stamps*) than the previous group used, so that its versions win.
 
-#[doc(hidden)]
-pub use crate::compat::catalog::migration::*;
 use marquee_ledger::migration::{Blob, StoredAnswer};
 use marquee_schema::Stored;
 use serde::Deserialize;

@@ -44,8 +44,6 @@ mod tests;
 pub mod validation;
 mod venue_update;
 
-#[doc(hidden)]
-pub use crate::compat::catalog::*;
 pub use cache::CatalogCache;
 pub use command::{Action, Actor, Change, Command, CreatedEntity, Outcome, Refusal};
 pub use entity::{Event, EventKind, Hall, Performance, Venue, VenueKind};

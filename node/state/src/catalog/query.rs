@@ -18,8 +18,6 @@ use marquee_search::places::Point;
 
 use super::cache::{CatalogIndex, EventScope, IndexedVenue, LateSaleScope};
 use super::entity::{Event, EventKind, Performance, Venue};
-#[doc(hidden)]
-pub use crate::compat::catalog::query::*;
 
 /// An upper bound on any time zone's offset from UTC.
 const ZONE_OFFSET_MAX_MS: u64 = 26 * 60 * 60 * 1_000;

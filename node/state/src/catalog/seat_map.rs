@@ -10,8 +10,6 @@ use serde::Deserialize;
 
 use super::best_seats::{BestSeatsRule, sight_from_map};
 use super::entity::{PriceCategory, SeatMapSummary};
-#[doc(hidden)]
-pub use crate::compat::catalog::seat_map::*;
 
 /// One version of a hall's seat map. Lengths are hundredths of the distance between two seats.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

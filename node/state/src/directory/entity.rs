@@ -3,8 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
-#[doc(hidden)]
-pub use crate::compat::directory::entity::*;
 use marquee_ledger::migration::HandoverPoint;
 use marquee_replication::{GroupId, NodeId};
 use marquee_schema::Stored;

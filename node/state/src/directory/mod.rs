@@ -26,8 +26,6 @@ mod tables;
 mod tests;
 mod view;
 
-#[doc(hidden)]
-pub use crate::compat::directory::*;
 pub use command::{Change, Command, Outcome, Refusal};
 pub use entity::{
     ConfinedOffice, EdgeCredentialRecord, ForcedTakeover, GroupKind, GroupRecord, JoiningNodeKey,

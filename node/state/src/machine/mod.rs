@@ -53,8 +53,6 @@ use crate::accounts::Accounts;
 use crate::audit::Audit;
 use crate::catalog::entity::Venue;
 use crate::catalog::{Catalog, LedgerAccess};
-#[doc(hidden)]
-pub use crate::compat::machine::*;
 use crate::directory::{Directory, SHARD_COUNT, ShardOccupancy};
 use crate::levels;
 use crate::messages::Messages;

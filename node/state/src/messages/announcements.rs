@@ -11,8 +11,6 @@ use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use crate::accounts::EmailAddress;
-#[doc(hidden)]
-pub use crate::compat::messages::announcements::*;
 use crate::tables::{RecordBytes, tables};
 
 /// The maximum length of the text, in characters.

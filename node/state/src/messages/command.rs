@@ -17,8 +17,6 @@ use super::scheduled::{self, DAY_OFFSET_RANGE, PRICE_CATEGORIES_MAX, ScheduledMe
 use super::sms_push::CODES_PER_DAY_MAX;
 use super::waitlist::{WAITLIST_LENGTH_MAX, WaitlistMember, WaitlistProgress, waitlist_shard};
 use crate::accounts::EmailAddress;
-#[doc(hidden)]
-pub use crate::compat::messages::command::*;
 
 /// The maximum number of messages in one command.
 pub const MESSAGE_BATCH_MAX: usize = 1_000;

@@ -17,8 +17,6 @@ use super::refund_alerts::RefundAlert;
 use super::waitlist_notice::WaitlistNotice;
 use crate::accounts::second_factor::SecondFactorNotice;
 use crate::accounts::{EmailAddress, UserAgent};
-#[doc(hidden)]
-pub use crate::compat::messages::entity::*;
 use crate::levels;
 use crate::organizations::OrganizationStatus;
 

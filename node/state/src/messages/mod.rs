@@ -49,8 +49,6 @@ mod tests;
 pub mod waitlist;
 pub mod waitlist_notice;
 
-#[doc(hidden)]
-pub use crate::compat::messages::*;
 pub use announcements::{Announcement, AnnouncementContent};
 pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
 pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};

@@ -11,8 +11,6 @@ use redb::{ReadTransaction, ReadableTable};
 use serde::Deserialize;
 
 use super::entity::{MessageDraft, MessageId, MessageSubject};
-#[doc(hidden)]
-pub use crate::compat::messages::notifications::*;
 use crate::tables::{RecordBytes, tables};
 
 /// The number of notifications kept per account.

@@ -3,8 +3,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-#[doc(hidden)]
-pub use crate::compat::messages::phone::*;
 use marquee_schema::Stored;
 use serde::Deserialize;
 

@@ -9,8 +9,6 @@ use serde::Deserialize;
 
 use super::entity::MessageSubject;
 use super::waitlist_notice::WaitlistNotice;
-#[doc(hidden)]
-pub use crate::compat::messages::preferences::*;
 
 /// An account's notification preferences. Everything is opt-in.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]

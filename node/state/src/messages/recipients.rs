@@ -6,8 +6,6 @@ use marquee_ledger::{AccountId, Order};
 
 use super::entity::HeldTickets;
 use crate::accounts::EmailAddress;
-#[doc(hidden)]
-pub use crate::compat::messages::recipients::*;
 
 /// A ticket holder who can be e-mailed.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -2,8 +2,6 @@
 
 use std::ops::RangeInclusive;
 
-#[doc(hidden)]
-pub use crate::compat::reviews::entity::*;
 use marquee_ledger::{AccountId, EventId};
 use marquee_schema::Stored;
 use serde::Deserialize;

@@ -24,8 +24,6 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::reviews::*;
 pub use command::{Command, Outcome, Refusal};
 pub use entity::{RatingSummary, Review, Stars};
 pub use part::Reviews;

@@ -10,8 +10,6 @@ use super::entity::{
     REQUESTER_MESSAGES_MAX, Requester, SUBJECT_CHARS_MAX, TEXT_CHARS_MAX,
 };
 use crate::accounts::EmailAddress;
-#[doc(hidden)]
-pub use crate::compat::support::command::*;
 
 /// The maximum number of e-mails that one command dequeues.
 pub const EMAIL_BATCH_MAX: usize = 200;

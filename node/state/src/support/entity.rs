@@ -6,8 +6,6 @@ use marquee_schema::Stored;
 use serde::Deserialize;
 
 use crate::accounts::{EmailAddress, shard_of};
-#[doc(hidden)]
-pub use crate::compat::support::entity::*;
 
 /// The maximum length of a subject, in characters.
 pub const SUBJECT_CHARS_MAX: usize = 150;

@@ -20,8 +20,6 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::support::*;
 pub use command::{Change, Command, Outcome, Refusal};
 pub use entity::{Author, Conversation, ConversationStatus, Requester, SupportMessage};
 pub use part::Support;

@@ -8,8 +8,6 @@ use super::entity::{
     Attempt, DeliveryId, DeliveryStatus, Endpoint, EndpointId, Secret, WebhookEvent, WebhookEventTypes,
 };
 use super::tables::DeliveryCursor;
-#[doc(hidden)]
-pub use crate::compat::webhooks::command::*;
 
 /// The maximum number of endpoints per account.
 pub const ENDPOINTS_MAX: usize = 10;

@@ -3,8 +3,6 @@
 use std::fmt;
 use std::str::FromStr;
 
-#[doc(hidden)]
-pub use crate::compat::webhooks::entity::*;
 use marquee_ledger::{AccountId, EventId, Money, OrderId, PerformanceId, TicketId};
 use marquee_schema::{Level, Stored};
 use serde::Deserialize;

@@ -29,8 +29,6 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::webhooks::*;
 pub use command::{AttemptResult, Change, Command, Outcome, Refusal, ReplayProgress};
 pub use entity::{
     Attempt, Delivery, DeliveryId, DeliveryStatus, Endpoint, EndpointId, EndpointStatus, Secret,

@@ -55,8 +55,6 @@ use super::convergence;
 use super::season::Season;
 use super::trace::note;
 use super::world::{CONVERGENCE_TIMEOUT_MS, World};
-#[doc(hidden)]
-pub use crate::compat::cluster::office::*;
 
 pub(super) const REGIONAL_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const BOX_OFFICE: NodeId = NodeId(4);

@@ -17,8 +17,6 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{Executable, Fleet, poll_until};
-#[doc(hidden)]
-pub use crate::compat::fleet::office::*;
 
 const REGIONAL_NODE: u8 = 1;
 const OTHER_REGIONAL_NODE: u8 = 2;

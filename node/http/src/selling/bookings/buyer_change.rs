@@ -13,7 +13,6 @@ use super::body::OrderBody;
 use super::order_response;
 use crate::extract::{Id, IdempotencyKey, Json};
 use crate::selling::checkout_input::validate_answers;
-pub use crate::selling::compat::change_buyer;
 use crate::{App, Problem, routes, selling::guest_tokens};
 
 /// Buyer details to change. Omitted fields are unchanged.

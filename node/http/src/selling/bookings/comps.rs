@@ -77,7 +77,6 @@ async fn create_comps(
 }
 
 /// Books complimentary tickets for a published performance. The caller must have authorized the request.
-#[doc(hidden)]
 pub async fn issue_comps(
     app: &App,
     (key, secret): (Option<RequestKey>, Secret),

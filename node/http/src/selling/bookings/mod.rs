@@ -8,10 +8,6 @@ pub mod comps;
 mod consent;
 mod debts;
 mod guest_list;
-#[doc(hidden)]
-pub mod free {
-    pub use crate::selling::compat::place_order;
-}
 mod history;
 mod purchase;
 mod purchase_cancellation;

@@ -14,8 +14,6 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-#[doc(hidden)]
-pub use crate::compat::seller_use_cases::{change_code, create_codes};
 use crate::extract::{ClientIp, Id, IdempotencyKey, Json, Pagination, Query, encode_cursor};
 use crate::problem::Problem;
 use crate::routing::Routes;

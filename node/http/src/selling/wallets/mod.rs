@@ -17,7 +17,6 @@ use marquee_wallets::{AppleWalletClient, Pass, Providers};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-pub use super::compat::{apple_booking_pass_response, apple_pass_response, create_google_link};
 use crate::extract::Id;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;

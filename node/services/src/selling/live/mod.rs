@@ -16,8 +16,6 @@ mod tests;
 
 use std::sync::{Arc, Once};
 
-#[doc(hidden)]
-pub use crate::compat::selling::live::*;
 use marquee_cluster::workers::{Worker, Workers};
 use marquee_ledger::change::SeatChange;
 use marquee_ledger::{Change, OrderId, PerformanceId};

@@ -34,7 +34,6 @@ pub async fn issue_comps(
 }
 
 /// The part of [`issue_comps`] that follows the authorization.
-#[doc(hidden)]
 pub async fn submit_comps(
     node: &dyn NodeServices,
     key: Option<RequestKey>,
@@ -64,7 +63,6 @@ pub async fn kill_seats(
 }
 
 /// The part of [`kill_seats`] that follows the authorization.
-#[doc(hidden)]
 pub async fn submit_kill(
     node: &dyn NodeServices,
     key: Option<RequestKey>,

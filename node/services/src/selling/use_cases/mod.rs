@@ -6,7 +6,6 @@ mod attendees;
 mod balances;
 mod baskets;
 mod checkout;
-mod compat;
 mod documents;
 mod erasure;
 mod gift_card_sales;
@@ -27,8 +26,6 @@ pub use attendees::*;
 pub use balances::*;
 pub use baskets::*;
 pub use checkout::*;
-#[doc(hidden)]
-pub use compat::*;
 pub use documents::*;
 pub use erasure::*;
 pub use gift_card_sales::*;

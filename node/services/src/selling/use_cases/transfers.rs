@@ -115,7 +115,6 @@ pub async fn accept_transfer(
 }
 
 /// The part of [`accept_transfer`] that follows the validation.
-#[doc(hidden)]
 pub async fn complete_transfer_from(
     node: &dyn NodeServices,
     network: Option<ClientNetwork>,
