@@ -45,7 +45,6 @@ pub struct ArchiveSettings {
 
 /// The encryption key of an archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ArchiveKey {
     /// A file on this node.
     File(PathBuf),

@@ -25,7 +25,6 @@ macro_rules! extended_settings {
         /// More settings, from any table of the configuration file.
         #[derive(Debug, Clone, PartialEq, Deserialize)]
         #[serde(default)]
-        #[non_exhaustive]
         pub struct ExtendedSettings {
             $(
                 #[doc = concat!("`", $key, "`.")]

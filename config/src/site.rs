@@ -13,7 +13,6 @@ const NAME_CHARS_MAX: usize = 100;
 /// A reference to an uploaded image, written as `HASH:WIDTHxHEIGHT`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
-#[non_exhaustive]
 pub struct SiteLogo {
     /// The hash of the master file.
     pub hash: [u8; 32],

@@ -26,7 +26,6 @@ pub struct AnswerCorrection {
 /// A correction in an order's history. It has neither the old nor the new answers.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 4)]
-#[non_exhaustive]
 pub struct AnswerChange {
     /// Time of the correction, in Unix milliseconds.
     pub at_ms: u64,

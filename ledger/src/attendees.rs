@@ -15,7 +15,6 @@ use crate::read::Reader;
 /// the name back.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 4)]
-#[non_exhaustive]
 pub struct Attendees {
     /// A copy from the order, for indexes that read this record alone.
     pub performance: PerformanceId,
@@ -38,7 +37,6 @@ pub struct NameChange {
 
 /// The reason why a ticket cannot get a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum NamingRefusal {
     /// A checkout lists more names than its hold has tickets.
     #[error("there are more attendee names than tickets")]

@@ -38,7 +38,6 @@ pub const MAX_HOLD_MS: u64 = 30 * 60_000;
 /// Arguments of [`ExtendedCommand::OrderHolds`](crate::ExtendedCommand::OrderHolds).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 6)]
-#[non_exhaustive]
 pub struct BasketOrder {
     /// The holds. Every order gets the secret of the first one.
     pub holds: Vec<BasketHold>,
@@ -61,7 +60,6 @@ pub struct BasketOrder {
 /// One hold of a [`BasketOrder`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct BasketHold {
     /// Unique id of the hold.
     pub hold: HoldId,
@@ -79,7 +77,6 @@ pub struct BasketHold {
 /// The orders that a [`BasketOrder`] placed.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct PlacedBasket {
     /// The order that has the payment: that of the first hold that is not free, if there is one.
     pub first_order: OrderId,
@@ -93,7 +90,6 @@ pub struct PlacedBasket {
 
 /// The reason why holds cannot be joined or ordered together. All of them keep their seats.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum BasketRefusal {
     /// One hold fails a check that also applies to a single order.
     #[error("{hold}: {refusal}")]

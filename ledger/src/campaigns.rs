@@ -35,7 +35,6 @@ pub struct Campaign {
 /// An order's campaign and sales figures.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 5)]
-#[non_exhaustive]
 pub struct CampaignOrder {
     /// The new order of an exchange inherits the campaign.
     pub campaign: Campaign,
@@ -52,7 +51,6 @@ pub struct CampaignOrder {
 /// The sales in a period. A figure is negative if the period undid more of earlier sales than it added.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 3)]
-#[non_exhaustive]
 pub struct CampaignSales {
     /// Orders sold, minus fully exchanged ones and bank transfers that ended unpaid.
     pub orders: i64,

@@ -21,7 +21,6 @@ pub const CAPACITY_MAX: u32 = AREA_CAPACITY_MAX;
 /// Arguments of [`ExtendedCommand::SetCapacity`](crate::ExtendedCommand::SetCapacity).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
-#[non_exhaustive]
 pub struct CapacityChange {
     /// A scheduled performance.
     pub performance: PerformanceId,
@@ -34,7 +33,6 @@ pub struct CapacityChange {
 /// New numbers for one area. `None` keeps the current number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
-#[non_exhaustive]
 pub struct AreaChange {
     /// Index of the area in the layout.
     pub area: u16,
@@ -46,7 +44,6 @@ pub struct AreaChange {
 
 /// The reason why a [`CapacityChange`] was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum CapacityRefusal {
     /// The performance has another layout version, or its layout lacks the area.
     #[error("the performance's seat map has no such area")]

@@ -42,7 +42,6 @@ const DERIVED_ORDINAL: u128 = 0xff;
 /// A gift card or pass that a venue offers. Changing it does not affect cards that are already valid.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct CardProduct {
     /// The name that buyers see.
     pub name: String,
@@ -58,7 +57,6 @@ pub struct CardProduct {
 
 /// The value of a product's cards. Amounts are in minor units. A product never changes its variant.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CardProductKind {
     /// A card for an amount that the buyer chooses.
     #[stored(since = 20, fields = 3)]
@@ -86,7 +84,6 @@ pub enum CardProductKind {
 
 /// The field that makes a [`CardProduct`] invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum InvalidProduct {
     /// The name is empty or too long.
     Name,
@@ -111,7 +108,6 @@ pub enum InvalidProduct {
 /// Arguments of [`ExtendedCommand::HoldCards`](crate::ExtendedCommand::HoldCards).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 6)]
-#[non_exhaustive]
 pub struct CardHoldRequest {
     /// The product's id.
     pub product: PerformanceId,

@@ -24,7 +24,6 @@ const LAYOUTS_MAX: usize = 32;
 
 /// The seats of one price category. A standing place counts as a standard seat.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CategoryCount {
     /// Standard seats of any status.
     pub capacity: u32,
@@ -38,7 +37,6 @@ pub struct CategoryCount {
 
 /// The seats of a performance by price category.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CategoryCounts {
     /// The hall and version of the layout that defines the categories.
     pub layout: (HallId, u32),

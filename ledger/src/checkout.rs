@@ -40,7 +40,6 @@ pub struct Repricing {
 /// Arguments of [`ExtendedCommand::ResizeHold`](crate::ExtendedCommand::ResizeHold).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 2)]
-#[non_exhaustive]
 pub struct HoldResize {
     /// The hold and its options. The concessions are those of the tickets after the change.
     pub repricing: Repricing,

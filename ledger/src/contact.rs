@@ -16,7 +16,6 @@ pub const MAX_NOTE_CHARS: usize = 1_000;
 /// Details as staff enter them. `None` keeps the known value, and an empty text clears it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 3)]
-#[non_exhaustive]
 pub struct ContactInput {
     /// One line, in any notation.
     pub phone: Option<String>,
@@ -29,7 +28,6 @@ pub struct ContactInput {
 /// The stored details. Each field has its own time, so that a new phone number does not hide an older postal address.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 3)]
-#[non_exhaustive]
 pub struct ContactDetails {
     /// See [`ContactInput::phone`].
     pub phone: ContactField,
@@ -42,7 +40,6 @@ pub struct ContactDetails {
 /// One of the [`ContactDetails`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 2)]
-#[non_exhaustive]
 pub struct ContactField {
     /// Empty if the field was cleared or never set.
     pub text: String,
@@ -52,7 +49,6 @@ pub struct ContactField {
 
 /// The reason why contact details cannot be stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum InvalidContact {
     /// See [`MAX_PHONE_CHARS`].
     #[error("a phone number must be one line of at most 50 characters")]

@@ -20,7 +20,6 @@ pub const MAX_CORRECTED_RECORDS: usize = 100;
 
 /// A record that names a customer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CustomerRecord {
     /// An order, for its buyer.
     #[stored(since = 21)]
@@ -36,7 +35,6 @@ pub enum CustomerRecord {
 /// Arguments of [`ExtendedCommand::CorrectContact`](crate::ExtendedCommand::CorrectContact).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 4)]
-#[non_exhaustive]
 pub struct ContactCorrection {
     /// The venue's number.
     pub venue: u32,
@@ -50,7 +48,6 @@ pub struct ContactCorrection {
 
 /// Records of one customer that are linked by purchases and renewals.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct LinkedRecords {
     /// In no particular order.
     pub orders: Vec<Order>,

@@ -89,7 +89,6 @@ pub enum ErasureObstacle {
 /// The parts of a buyer's data that an erasure retains temporarily.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 3)]
-#[non_exhaustive]
 pub struct RetainedData {
     /// The name and e-mail address, until a payment, dispute or refund is settled.
     pub contact: bool,

@@ -50,7 +50,6 @@ use crate::staff_transfer::StaffTransfer;
 
 /// A command that the exhaustive [`Command`] lacks.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedCommand {
     /// Enrolls an office member and records its creator.
     #[stored(since = 13, fields = 3)]
@@ -477,7 +476,6 @@ impl ExtendedCommand {
 
 /// The result of a successful [`ExtendedCommand`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedOutcome {
     /// An outcome that a [`Command`] can have, too.
     #[stored(since = 13)]
@@ -522,7 +520,6 @@ pub enum ExtendedOutcome {
 
 /// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum ExtendedRefusal {
     /// A refusal that a [`Command`] can get, too.
     #[error(transparent)]
@@ -623,7 +620,6 @@ pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
 /// The response to an [`ExtendedCommand`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 2)]
-#[non_exhaustive]
 pub struct ExtendedAnswer {
     /// See [`Answer::index`].
     pub index: u64,

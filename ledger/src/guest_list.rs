@@ -15,7 +15,6 @@ pub const MAX_GUEST_TICKETS: u32 = 2_000;
 /// Arguments of [`ExtendedCommand::AddGuests`](crate::ExtendedCommand::AddGuests).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 6)]
-#[non_exhaustive]
 pub struct GuestAddition {
     /// The performance, which need not be on sale.
     pub performance: PerformanceId,
@@ -46,7 +45,6 @@ impl GuestAddition {
 
 /// The part of a hall where guests get their tickets, always of the default concession.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum GuestPlacement {
     /// The general-admission area with this index.
     #[stored(since = 22)]
@@ -59,7 +57,6 @@ pub enum GuestPlacement {
 /// One entry of a [`GuestAddition`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
-#[non_exhaustive]
 pub struct Guest {
     /// The order's buyer, who needs only a name.
     pub person: Buyer,

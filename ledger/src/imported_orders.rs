@@ -45,7 +45,6 @@ pub(crate) const SILENT_METHOD: &str = "silent";
 /// Identifies the part of an import that concerns one venue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 3)]
-#[non_exhaustive]
 pub struct ImportKey {
     /// The venue's number.
     pub venue: u32,
@@ -58,7 +57,6 @@ pub struct ImportKey {
 /// Arguments of [`ExtendedCommand::ImportOrders`](crate::ExtendedCommand::ImportOrders).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 5)]
-#[non_exhaustive]
 pub struct ImportBatch {
     /// The import that new orders belong to.
     pub import: ImportKey,
@@ -75,7 +73,6 @@ pub struct ImportBatch {
 /// All rows of a file that have the same performance and reference. More than 200 tickets become several orders.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 9)]
-#[non_exhaustive]
 pub struct ImportedOrder {
     /// The performance, which need not be on sale.
     pub performance: PerformanceId,
@@ -106,7 +103,6 @@ pub struct ImportedOrder {
 /// One admission in a file.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 6)]
-#[non_exhaustive]
 pub struct ImportedTicket {
     /// The seat or area. It need not exist if the row is not valid and has a barcode.
     pub place: SeatOrArea,
@@ -124,7 +120,6 @@ pub struct ImportedTicket {
 
 /// The effect of importing one row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum RowVerdict {
     /// The row becomes a valid ticket.
     #[stored(since = 18)]
@@ -170,7 +165,6 @@ pub enum RowVerdict {
 /// The part of an import that concerns one venue. It is stored once the import has changed a ticket.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 9)]
-#[non_exhaustive]
 pub struct ImportRecord {
     /// The venue, seller and id.
     pub key: ImportKey,
@@ -198,7 +192,6 @@ pub struct ImportRecord {
 
 /// Whether an import has been undone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ImportStatus {
     /// No undo has started.
     #[stored(since = 18)]
@@ -213,7 +206,6 @@ pub enum ImportStatus {
 
 /// The reason why a whole batch or undo step is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum ImportRefusal {
     /// See [`ImportBatch::has_room_for`] and [`MAX_TEXT_BYTES`].
     #[error("the batch has too many orders or tickets, or its name is too long")]
@@ -232,7 +224,6 @@ pub enum ImportRefusal {
 /// An old barcode and its ticket, which may no longer be valid.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 2)]
-#[non_exhaustive]
 pub struct OldBarcode {
     /// The content of the barcode.
     pub barcode: String,

@@ -99,7 +99,6 @@ pub struct PaymentRecovery {
 /// The exchanges and cancellations of a purchase when a charge or refund was requested. It does not name the buyer.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 1)]
-#[non_exhaustive]
 pub struct PurchaseHistory {
     /// The orders, in the sequence in which they were booked.
     pub orders: Vec<OrderHistory>,
@@ -108,7 +107,6 @@ pub struct PurchaseHistory {
 /// One order of a [`PurchaseHistory`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
-#[non_exhaustive]
 pub struct OrderHistory {
     /// The order's id.
     pub id: OrderId,
@@ -124,7 +122,6 @@ pub struct OrderHistory {
 /// The data needed to book an exchange again.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 3)]
-#[non_exhaustive]
 pub struct ExchangeHistory {
     /// The new seats. The buyer is empty.
     pub purchase: Purchase,
@@ -141,7 +138,6 @@ pub struct ExchangeHistory {
 /// One step in recovering a purchase with exchanges. Money that it grants the buyer is a debt until the lost refund that
 /// paid it is booked.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum RecoveryCommand {
     /// Books an exchange for the old order's buyer, or refunds its payment. The payment is the difference, which may be
     /// zero, and must list no refunds.

@@ -24,7 +24,6 @@ pub struct MarketingChoice {
 /// Records that an order's choice no longer applies to an e-mail address, so that mailing lists can drop it.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
-#[non_exhaustive]
 pub struct EndedConsent {
     /// A copy from the order, for indexes that read this record alone.
     pub performance: PerformanceId,

@@ -19,7 +19,6 @@ use crate::read::Reader;
 /// An order's further fields. An order for which all have their default values has no row.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct OrderExtension {
     /// For a phone order, the name of the clerk who sent its payment link.
     pub taken_by: Option<String>,

@@ -11,7 +11,6 @@ macro_rules! order_kinds {
     ($($(#[$doc:meta])* $kind:ident,)*) => {
         /// The product that an order sells.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        #[non_exhaustive]
         pub enum OrderKind {
             $($(#[$doc])* $kind,)*
         }

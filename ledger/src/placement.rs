@@ -15,7 +15,6 @@ use crate::waiting_room::RoomPass;
 /// Everything that is needed to place an order.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct OrderPlacement {
     /// The seats to order.
     pub seats: OrderSeats,
@@ -35,7 +34,6 @@ pub struct OrderPlacement {
 
 /// The source of an order's seats.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum OrderSeats {
     /// The seats of an existing hold.
     #[stored(since = 20, fields = 2)]

@@ -85,7 +85,6 @@ pub struct Rollback {
 /// A pause of a venue's online sales. It covers all rollbacks since sales were last open.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 14, fields = 3)]
-#[non_exhaustive]
 pub struct SalesPause {
     /// The venue's number.
     pub venue: u32,

@@ -37,7 +37,6 @@ const STEP_ROWS: u32 = 64;
 
 /// The work of one log entry.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum RemovalStep {
     /// Frees a performance's held, booked and allotted seats, resets its totals, and voids its ticket codes. Imported
     /// orders keep their numbered seats and their codes.
@@ -62,7 +61,6 @@ pub enum RemovalStep {
 
 /// The counts of the records that a removal deletes, and of the orders that it keeps.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SandboxSales {
     /// Orders that went to the payment gateway, whatever their status.
     pub gateway_orders: u64,

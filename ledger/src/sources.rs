@@ -41,7 +41,6 @@ type Bytes = &'static [u8];
 
 /// A decoded source row.
 #[derive(Debug)]
-#[non_exhaustive]
 pub enum SourceRow {
     /// An order.
     Order(Box<Order>),

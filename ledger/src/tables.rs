@@ -226,7 +226,6 @@ pub(crate) struct InventoryCounts {
 /// Capacity and occupancy of a general-admission area.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 0, fields = 3)]
-#[non_exhaustive]
 pub struct AreaCount {
     /// The sum of the free, held, booked and withheld tickets.
     pub capacity: u32,

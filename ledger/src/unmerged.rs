@@ -15,7 +15,6 @@ use crate::read::Reader;
 
 /// A record as the other history has it. It holds no personal data and no card code.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum UnmergedRecord {
     /// A card, and the time from which the histories may differ, in Unix milliseconds.
     #[stored(since = 21, fields = 2)]
@@ -31,7 +30,6 @@ pub enum UnmergedRecord {
 /// The state of a card in one history.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 6)]
-#[non_exhaustive]
 pub struct CardVersion {
     /// The same in both histories.
     pub id: CardId,
@@ -50,7 +48,6 @@ pub struct CardVersion {
 /// A [`CardEntry`](crate::cards::CardEntry) without its free text.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 3)]
-#[non_exhaustive]
 pub struct CardChange {
     /// Unix milliseconds.
     pub at_ms: u64,
@@ -62,7 +59,6 @@ pub struct CardChange {
 
 /// An [`UnmergedRecord`] that the current state does not explain.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum RecordDifference {
     /// The other history's version of a card, and the current one if the card exists.
     #[stored(since = 21, fields = 2)]

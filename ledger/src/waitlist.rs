@@ -252,7 +252,6 @@ pub type PartyCursor = (u64, Option<HoldId>);
 
 /// A party as staff see it, without the secret of its links.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ListedParty {
     /// Continues the list after this party.
     pub cursor: PartyCursor,

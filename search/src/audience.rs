@@ -27,7 +27,6 @@ const DARK_GENRES: &str = "horror thriller crime war krimi krieg terror suspense
 
 /// The people whom an event must suit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Audience {
     /// Children of any age.
     Children,

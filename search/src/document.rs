@@ -390,7 +390,6 @@ impl Document {
 
 /// Indexed facts beyond those of a [`Document`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub struct DocumentExtension {
     /// Each late sale lasts from one of the document's starts to its end of sales. Until then, searches from the current
     /// time on still find that start.

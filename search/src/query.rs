@@ -84,7 +84,6 @@ impl Query {
 
 /// The events, venues and days that a [`Query`] applies to.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Scope {
     /// The ids of the only events to match, count and rank. `None` searches everything.
     pub events: Option<Vec<u128>>,
@@ -202,7 +201,6 @@ pub enum SearchError {
 
 /// A page of results, or else something to offer instead.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct SearchOutcome {
     /// The matches of the whole query.
     pub results: Results,
@@ -215,7 +213,6 @@ pub struct SearchOutcome {
 
 /// The conditions of a search beyond its [`QueryInterpretation`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-#[non_exhaustive]
 pub struct Conditions {
     /// The audience, from the text or the scope.
     pub audience: Option<Audience>,

@@ -41,7 +41,6 @@ pub struct QuestionIndex {
 
 /// An article that matches a question.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct ArticleMatch {
     /// The article's position in the order of [`QuestionIndex::add_article`].
     pub article: usize,

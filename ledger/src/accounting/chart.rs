@@ -12,7 +12,6 @@ use crate::order::Order;
 
 /// An amount on one account at one tax rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AccountLine {
     /// The account that changes.
     pub account: Account,
@@ -27,7 +26,6 @@ macro_rules! accounts {
     ($($base:ident),*; $($(#[$doc:meta])* $added:ident = $word:literal since $level:tt,)*) => {
         /// The complete chart of accounts, which extends the exhaustive [`JournalAccount`].
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-        #[non_exhaustive]
         pub enum Account {
             $(#[doc = concat!("See [`JournalAccount::", stringify!($base), "`].")] #[stored(since = 15)] $base,)*
             $($(#[$doc])* #[stored(since = $level)] $added,)*
@@ -105,7 +103,6 @@ accounts! {
 
 /// A payment method. It extends the exhaustive [`PaymentMethod`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum Method {
     /// Through the payment gateway.
     #[default]

@@ -6,7 +6,6 @@ use crate::pricing::Percent;
 
 /// A pair of sums in one organization's books, in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Figure {
     /// Debits and credits.
     Line(Account, TaxClass),

@@ -14,7 +14,6 @@ use crate::read::Reader;
 /// A change to an order's donation, in minor units. Refunds are negative.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 2)]
-#[non_exhaustive]
 pub struct DonationChange {
     /// The change in the amount that the donor has given.
     pub amount: i64,
@@ -25,7 +24,6 @@ pub struct DonationChange {
 /// Revenue from tickets alone, in minor units.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
-#[non_exhaustive]
 pub struct TicketRevenue {
     /// The credit to [`Account::Tickets`]: sales minus cancellations, without tax.
     pub sales: i64,

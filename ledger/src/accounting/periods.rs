@@ -21,7 +21,6 @@ pub(crate) const PERIOD_PERFORMANCES_MAX: usize = 20_000;
 /// Closes one seller's period. [`Reader::prepare_closing`] creates it.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 3)]
-#[non_exhaustive]
 pub struct SellerClosing {
     /// The end of the period.
     pub period: PeriodClosing,

@@ -17,7 +17,6 @@ use crate::money::Currency;
 /// Closed periods are exported from the results of these methods, so the result for a stored row must never change.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[expect(clippy::large_enum_variant, reason = "most rows are transactions")]
-#[non_exhaustive]
 pub enum JournalRow {
     /// A row from feature levels 12 to 14.
     #[stored(since = 15)]

@@ -24,7 +24,6 @@ pub struct BankPayment {
 /// cannot carry these fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
-#[non_exhaustive]
 pub struct PaymentEvent {
     /// The step.
     pub kind: PaymentEventKind,
@@ -38,7 +37,6 @@ pub struct PaymentEvent {
 
 /// See [`PaymentEvent`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum PaymentEventKind {
     /// The order was placed, or its due date moved.
     #[stored(since = 15)]

@@ -13,7 +13,6 @@ use crate::terms::PRICE_MAX;
 /// Arguments of [`ExtendedCommand::Card`](crate::ExtendedCommand::Card).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct CardCommand {
     /// The venue's number.
     pub venue: u32,
@@ -29,7 +28,6 @@ pub struct CardCommand {
 
 /// A change to cards. The proposing node generates each secret at random.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CardAction {
     /// Issues a card at the seller's expense.
     #[stored(since = 20, fields = 2)]
@@ -67,7 +65,6 @@ pub enum CardAction {
 /// A new balance for a card. Amounts are in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 2)]
-#[non_exhaustive]
 pub struct BalanceCorrection {
     /// The balance that the caller saw. The correction fails if the card has another one.
     pub previous: i64,
@@ -78,7 +75,6 @@ pub struct BalanceCorrection {
 /// Money that a card's holder received. Amounts are in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 3)]
-#[non_exhaustive]
 pub struct CardPayout {
     /// The balance that the caller saw. The payout fails if the card has another one.
     pub previous: i64,
@@ -91,7 +87,6 @@ pub struct CardPayout {
 /// The value and validity of a new card.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct CardTerms {
     /// Currency of the balance.
     pub currency: Currency,
@@ -106,7 +101,6 @@ pub struct CardTerms {
 /// A card that another system sold.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 2)]
-#[non_exhaustive]
 pub struct ImportedCard {
     /// The card's code and PIN.
     pub credential: CardCredential,
@@ -116,7 +110,6 @@ pub struct ImportedCard {
 
 /// The refund that [`ExtendedCommand::RefundToCredit`](crate::ExtendedCommand::RefundToCredit) pays into a new card.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CreditSource {
     /// Like [`Command::Cancel`](crate::Command::Cancel).
     #[stored(since = 20)]
@@ -128,7 +121,6 @@ pub enum CreditSource {
 
 /// The reason why a card was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum CardRefusal {
     /// The venue has no such card, or the PIN is wrong or missing.
     #[error("the code or PIN is wrong")]

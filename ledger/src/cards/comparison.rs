@@ -11,7 +11,6 @@ use crate::read::Reader;
 
 /// The relation of an imported row to the venue's cards.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CardComparison {
     /// The venue has never had the code.
     #[stored(since = 21)]
@@ -30,7 +29,6 @@ pub enum CardComparison {
 /// An imported card that differs from its row in a later file.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 3)]
-#[non_exhaustive]
 pub struct CardDifference {
     /// The card as it is now.
     pub card: Card,
@@ -43,7 +41,6 @@ pub struct CardDifference {
 
 /// A value of an imported card.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CardField {
     /// The balance or its currency.
     #[stored(since = 21)]

@@ -54,7 +54,6 @@ pub const RENEWAL_MS: u64 = 90 * 86_400_000;
 /// A gift card, credit or pass. It holds no personal data.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 16)]
-#[non_exhaustive]
 pub struct Card {
     /// The id, which stays when the code is replaced. Its partition is the venue, and its time that of the issue.
     pub id: CardId,
@@ -105,7 +104,6 @@ pub struct Card {
 /// The rules of a pass. Amounts are in minor units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct PassTerms {
     /// The price at which a visit is sold, even if the ticket costs less.
     pub visit_value: i64,
@@ -118,7 +116,6 @@ pub struct PassTerms {
 /// A card with the facts that depend on orders and on the time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct CardState {
     /// The stored card.
     pub card: Card,
@@ -131,7 +128,6 @@ pub struct CardState {
 /// One line of a card's history.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 7)]
-#[non_exhaustive]
 pub struct CardEntry {
     /// Time of the change, in Unix milliseconds.
     pub at_ms: u64,
@@ -151,7 +147,6 @@ pub struct CardEntry {
 
 named! {
     /// How a card came to exist.
-    #[non_exhaustive]
     CardOrigin since 20 {
         /// A buyer paid for it.
         Sold = "sold",
@@ -166,7 +161,6 @@ named! {
 
 named! {
     /// Whether a card can pay. Only an active one can.
-    #[non_exhaustive]
     CardStatus since 20 {
         /// The card is valid and has a balance.
         Active = "active",
@@ -187,7 +181,6 @@ named! {
 
 named! {
     /// The kind of change that a [`CardEntry`] records.
-    #[non_exhaustive]
     CardEvent since 20 {
         /// The card got its value; see its [origin](Card::origin).
         Issued = "issued",

@@ -21,7 +21,6 @@ const AMOUNT_MAX: i64 = PRICE_MAX * TICKETS_PER_ORDER_MAX as i64;
 /// The amount that one card paid in one checkout.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct CardPayment {
     /// The order that has the checkout's payments.
     pub order: OrderId,
@@ -38,7 +37,6 @@ pub struct CardPayment {
 /// A ticket that a pass paid for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 2)]
-#[non_exhaustive]
 pub struct Visit {
     /// The ticket's performance.
     pub performance: PerformanceId,
@@ -49,7 +47,6 @@ pub struct Visit {
 /// A refund that went to a card. In its order, it has the status `PaidOtherwise`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 6)]
-#[non_exhaustive]
 pub struct CardRefund {
     /// The order whose payment was refunded.
     pub order: OrderId,

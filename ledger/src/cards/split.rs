@@ -32,7 +32,6 @@ use crate::terms::Terms;
 /// The parts that cards pay of a sale. Amounts are in minor units.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 2)]
-#[non_exhaustive]
 pub struct CardSplit {
     /// One part for each card and each item that it pays for. A card that is not needed has none.
     pub parts: Vec<CardPart>,
@@ -43,7 +42,6 @@ pub struct CardSplit {
 /// The amount that one card pays for one hold, or for one order at a till.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct CardPart {
     /// The index of the hold or order in the sale.
     pub item: u16,

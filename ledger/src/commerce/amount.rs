@@ -10,7 +10,6 @@ use serde::Deserialize;
 /// A net amount and its tax, in minor units.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 2)]
-#[non_exhaustive]
 pub struct Amount {
     /// The amount without tax.
     pub net: i64,

@@ -15,7 +15,6 @@ use crate::read::Reader;
 
 /// A refund that is granted and not yet paid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct OwedRefund {
     /// The order whose tickets or lines are refunded.
     pub order: OrderId,

@@ -14,7 +14,6 @@ use crate::order::Order;
 /// line.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 3)]
-#[non_exhaustive]
 pub struct Purchase {
     /// The seller, which never changes once it is known.
     pub seller: Seller,
@@ -40,7 +39,6 @@ pub struct Purchase {
 /// The sums of one order's charges, and what the buyer has not paid of them. No amount is negative.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 6)]
-#[non_exhaustive]
 pub struct OrderAccount {
     /// The order.
     pub order: OrderId,
@@ -67,7 +65,6 @@ pub struct OrderAccount {
 /// The sums of one line's charges. No amount is negative.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 5)]
-#[non_exhaustive]
 pub struct Line {
     /// The item that is charged.
     pub item: Item,
@@ -114,7 +111,6 @@ pub struct Line {
 /// The money that moved through one tender for one checkout. A split payment at a till is two payments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 3)]
-#[non_exhaustive]
 pub struct Payment {
     /// The order that has the gateway's account and reference, and that numbers the payment's refunds and disputes.
     pub order: OrderId,

@@ -10,7 +10,6 @@ use crate::rules::{Party, Prohibition};
 
 /// Arguments of [`ExtendedCommand::Refund`](crate::ExtendedCommand::Refund). Amounts are in minor units.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum RefundCommand {
     /// Like [`Command::Cancel`](crate::Command::Cancel) by the seller, who retains the rest of the price.
     #[stored(since = 15, fields = 2)]

@@ -21,7 +21,6 @@ use crate::rules::{Action, Party};
 /// It omits the orders that have another buyer by now, who gets the usual e-mails.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 6)]
-#[non_exhaustive]
 pub struct PurchaseCancellation {
     /// The canceled tickets.
     pub tickets: Vec<TicketId>,
@@ -39,7 +38,6 @@ pub struct PurchaseCancellation {
 
 /// The expected result of canceling all remaining dates.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RemainingRefund {
     /// The orders that lose tickets, oldest first.
     pub dates: Vec<RemainingDate>,
@@ -49,7 +47,6 @@ pub struct RemainingRefund {
 
 /// One order's part of a [`RemainingRefund`].
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RemainingDate {
     /// The order that has the tickets.
     pub order: OrderId,

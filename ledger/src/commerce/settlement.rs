@@ -38,7 +38,6 @@ pub struct RefundsPayment {
 /// Arguments of [`ExtendedCommand::SettleAtTill`](crate::ExtendedCommand::SettleAtTill).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 7)]
-#[non_exhaustive]
 pub struct TillSettlement {
     /// An open till of the venue's own office.
     pub till: TillId,

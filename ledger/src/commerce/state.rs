@@ -15,7 +15,6 @@ use crate::read::Reader;
 /// A purchase and its orders.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 5)]
-#[non_exhaustive]
 pub struct PurchaseState {
     /// The lines and payments.
     pub purchase: Purchase,

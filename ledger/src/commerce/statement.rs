@@ -26,7 +26,6 @@ const VALUE_DATE_AHEAD_MAX_MS: u64 = 31 * 86_400_000;
 /// nothing. To correct an entry, reverse it and record it under another reference.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 6)]
-#[non_exhaustive]
 pub struct StatementCommand {
     /// The number of the venue whose journal takes the transactions.
     pub venue: u32,
@@ -49,7 +48,6 @@ pub struct StatementCommand {
 /// The amounts that were recorded together under one reference.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 5)]
-#[non_exhaustive]
 pub struct StatementEntry {
     /// The seller. For a host's payment, this is the guest.
     pub seller: OrganizationId,
@@ -70,7 +68,6 @@ pub struct StatementEntry {
 /// One amount of a [`StatementEntry`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 2)]
-#[non_exhaustive]
 pub struct StatementItem {
     /// Where the money came from and went.
     pub kind: StatementItemKind,
@@ -80,7 +77,6 @@ pub struct StatementItem {
 
 /// The meaning of a positive [`StatementItem`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum StatementItemKind {
     /// The gateway deducted its fees.
     #[stored(since = 15)]
@@ -132,7 +128,6 @@ pub enum StatementItemKind {
 
 /// The reason why a [`StatementCommand`] was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum StatementRefusal {
     /// There are no items or too many, or an amount is zero or too large.
     #[error("enter 1 to 500 amounts, none of them zero or above 100 trillion minor units")]

@@ -17,7 +17,6 @@ use crate::order::Order;
 /// as an exchange, writes one transaction for each.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 8)]
-#[non_exhaustive]
 pub struct Transaction {
     /// Time of the change, in Unix milliseconds. It decides the day and the period in every report.
     pub at_ms: u64,
@@ -57,7 +56,6 @@ pub struct Transaction {
 /// The seller of a purchase.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 2)]
-#[non_exhaustive]
 pub struct Seller {
     /// `None` if the ledger did not know the event's owner at the time.
     pub organization: Option<OrganizationId>,
@@ -68,7 +66,6 @@ pub struct Seller {
 /// The order that a transaction changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 6)]
-#[non_exhaustive]
 pub struct OrderReference {
     /// The order's id.
     pub id: OrderId,
@@ -99,7 +96,6 @@ pub struct OrderReference {
 /// A change to the seller's income, and so to what the buyer owes. Income is positive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
-#[non_exhaustive]
 pub struct Charge {
     /// The reason for the charge.
     pub kind: ChargeKind,
@@ -114,7 +110,6 @@ pub struct Charge {
 /// Money through one tender. The transaction's order and the tender identify the [payment](super::Payment).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 3)]
-#[non_exhaustive]
 pub struct Movement {
     /// The means of payment.
     pub tender: Tender,
@@ -132,7 +127,6 @@ pub struct Movement {
 /// The difference between charges and movements, by its reason.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
-#[non_exhaustive]
 pub struct Balances {
     /// Invoiced and not yet paid.
     pub receivable: i64,
@@ -146,7 +140,6 @@ pub struct Balances {
 
 /// The person or system that made a change. The order's history has the names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum Initiator {
     /// The buyer or a ticket holder.
     #[stored(since = 15)]
@@ -170,7 +163,6 @@ pub enum Initiator {
 
 named! {
     /// The kind of change that a transaction records.
-    #[non_exhaustive]
     TransactionCause since 15 {
         /// An order was booked or invoiced.
         Sale = "sale",
@@ -217,7 +209,6 @@ named! {
 
 named! {
     /// The reason for a charge. A charge with the opposite sign undoes an earlier one.
-    #[non_exhaustive]
     ChargeKind since 15 {
         /// A line's price. Every sold ticket has one, even if it is free.
         Sale = "sale",
@@ -254,7 +245,6 @@ named! {
 
 named! {
     /// The item that a line charges.
-    #[non_exhaustive]
     Item since 15 {
         /// One admission.
         Ticket = "ticket",
@@ -275,7 +265,6 @@ named! {
 
 named! {
     /// A means of payment.
-    #[non_exhaustive]
     Tender since 15 {
         /// The payment gateway.
         Gateway = "gateway",

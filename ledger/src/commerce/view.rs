@@ -34,7 +34,6 @@ pub struct PurchaseView<'o> {
 
 /// The expected result of a cancellation or refund.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RefundPreview {
     /// The totals.
     pub quote: RefundQuote,

@@ -12,7 +12,6 @@ use crate::ids::{AccountId, CustomerId, OrderId, OrganizationId};
 /// Arguments of [`ExtendedCommand::Customer`](crate::ExtendedCommand::Customer).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 4)]
-#[non_exhaustive]
 pub struct CustomerCommand {
     /// The organization that acts. Another seller's customer is rejected.
     pub seller: OrganizationId,
@@ -27,7 +26,6 @@ pub struct CustomerCommand {
 
 /// Names the customer of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CustomerRef {
     /// A customer, or one that was merged into it.
     #[stored(since = 22)]
@@ -39,7 +37,6 @@ pub enum CustomerRef {
 
 /// A change to a customer. The work is proportional to the number of its records.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CustomerAction {
     /// Only creates the customer and links its records, for example before a sale or a merge.
     #[stored(since = 22)]
@@ -100,7 +97,6 @@ pub enum CustomerAction {
 
 /// A field that staff choose in a merge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CustomerField {
     /// The name.
     #[stored(since = 22)]
@@ -122,7 +118,6 @@ pub enum CustomerField {
 /// A new e-mail address, with the two secrets that confirm it.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 4)]
-#[non_exhaustive]
 pub struct EmailRequest {
     /// The caller checks its syntax.
     pub email: String,
@@ -137,7 +132,6 @@ pub struct EmailRequest {
 /// Arguments of [`ExtendedCommand::ChangeAccountEmail`](crate::ExtendedCommand::ChangeAccountEmail).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 6)]
-#[non_exhaustive]
 pub struct AccountEmailChange {
     /// The venue's number.
     pub venue: u32,
@@ -156,7 +150,6 @@ pub struct AccountEmailChange {
 
 /// The result of a command about customers. It is journaled, so it has no personal data.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CustomerOutcome {
     /// The customer after the change.
     #[stored(since = 22)]
@@ -174,7 +167,6 @@ pub enum CustomerOutcome {
 
 /// The reason why a command about customers was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum CustomerRefusal {
     /// Also returned for a record that names nobody, or whose buyer asked for erasure.
     #[error("the customer does not exist or was erased")]

@@ -18,7 +18,6 @@ use crate::packages::{Package, Renewal, Subscriber};
 
 /// The person whom an order, renewal or reservation names.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct RecordPerson {
     /// The record.
     pub record: CustomerRecord,

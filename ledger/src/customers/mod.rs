@@ -46,7 +46,6 @@ pub const EMAIL_CODE_MS: u64 = 7 * 24 * 3_600_000;
 /// A person as one seller knows them at one venue.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 12)]
-#[non_exhaustive]
 pub struct Customer {
     /// Unique id of the customer. Its owner field is the venue's number.
     pub id: CustomerId,
@@ -76,7 +75,6 @@ pub struct Customer {
 /// An e-mail address that staff have entered. It is not used until its owner enters the code.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 4)]
-#[non_exhaustive]
 pub struct PendingEmail {
     /// The e-mail address and its secrets.
     pub request: EmailRequest,
@@ -90,7 +88,6 @@ pub struct PendingEmail {
 
 /// A change to a customer that is not adopted from another history, so that staff must repeat it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CustomerChange {
     /// The name was corrected.
     #[stored(since = 22)]

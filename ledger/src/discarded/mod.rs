@@ -74,7 +74,6 @@ pub(crate) struct DiscardedOrder {
 
 /// A command about discarded changes.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum DiscardedCommand {
     /// Stores a change. Only a restore submits this.
     #[stored(since = 15)]
@@ -97,7 +96,6 @@ pub enum DiscardedCommand {
 
 /// The reason why a change cannot be adopted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum DiscardedRefusal {
     /// The adoption would undo a later change.
     #[error("the booking was paid, refunded, transferred or used in another way since the restore")]
@@ -115,7 +113,6 @@ pub enum DiscardedRefusal {
 
 /// A part of a discarded change that the current state lacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum Difference {
     /// An order is missing.
     #[stored(since = 15)]
@@ -152,7 +149,6 @@ pub enum Difference {
 /// A discarded change, compared with the current state.
 #[derive(Debug, Clone, Stored, Deserialize)]
 #[stored(since = 15, fields = 11)]
-#[non_exhaustive]
 pub struct ChangeSummary {
     /// The change's id.
     pub id: ChangeId,

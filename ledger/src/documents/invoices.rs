@@ -18,7 +18,6 @@ use crate::read::Reader;
 /// A [`DocumentRequest`] with the seller's settings. An automatic one is stored until its order is paid.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 5)]
-#[non_exhaustive]
 pub struct InvoiceRequest {
     /// The reason for the request.
     pub mode: IssueMode,
@@ -38,7 +37,6 @@ pub struct InvoiceRequest {
 
 /// The reason for an [`InvoiceRequest`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum IssueMode {
     /// Issues the first document, or corrects its recipient.
     #[stored(since = 15)]
@@ -53,7 +51,6 @@ pub enum IssueMode {
 
 /// Required content that an invoice lacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum MissingContent {
     /// The seller's legal name.
     #[stored(since = 15)]
@@ -75,7 +72,6 @@ pub enum MissingContent {
 /// An invoice that has no number yet, because it lacks required content.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 3)]
-#[non_exhaustive]
 pub struct WaitingInvoice {
     /// The order to bill.
     pub order: OrderId,
@@ -88,7 +84,6 @@ pub struct WaitingInvoice {
 /// More content of a [`Document`]. It never changes, and has no data of the buyer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 5)]
-#[non_exhaustive]
 pub struct DocumentDetails {
     /// The seller's descriptions of the order's tax rates.
     pub taxes: Vec<TaxDescription>,

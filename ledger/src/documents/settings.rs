@@ -9,7 +9,6 @@ use crate::pricing::Percent;
 /// The content of a seller's documents besides its profile.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 5)]
-#[non_exhaustive]
 pub struct InvoiceSettings {
     /// Whether an invoice waits until it has all required content. With `None`, it does at a venue in the EU, unless the
     /// seller issued documents there below feature level 15.
@@ -27,7 +26,6 @@ pub struct InvoiceSettings {
 /// A seller's bank account.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 3)]
-#[non_exhaustive]
 pub struct BankDetails {
     /// The account holder's name.
     pub holder: String,
@@ -40,7 +38,6 @@ pub struct BankDetails {
 /// The wording of one tax rate.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
-#[non_exhaustive]
 pub struct TaxDescription {
     /// `None` describes the amounts to which no tax applies.
     pub rate: Option<Percent>,

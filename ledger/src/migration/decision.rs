@@ -11,7 +11,6 @@ use crate::record;
 ///
 /// A venue that was frozen without a decision, as below feature level 20, may already have been handed over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum MoveDecision {
     /// The coordinator will record `HandOver` before it sends the cutover.
     #[stored(since = 20)]

@@ -31,7 +31,6 @@ pub const SEAT_CLAIMS_MAX: usize = 200;
 
 /// A step that the owner of a venue applies for the group that yielded it.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum MergeStep {
     /// Takes the seats of orders that the owner has not booked off sale, now or as soon as they are free. Repeating a
     /// claim acknowledges the seats that it has gained.

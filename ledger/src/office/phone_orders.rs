@@ -21,7 +21,6 @@ pub const LINK_MINUTES_MAX: u32 = 14 * 24 * 60;
 /// A reservation's payment link. It is deleted when the hold ends.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct PaymentLink {
     /// The customer's e-mail address.
     pub email: String,
@@ -38,7 +37,6 @@ pub struct PaymentLink {
 /// Creates or replaces a reservation's payment link.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct PaymentLinkRequest {
     /// The reservation's hold.
     pub reservation: HoldId,
@@ -55,7 +53,6 @@ pub struct PaymentLinkRequest {
 /// A reservation that has a payment link.
 #[derive(Debug, Clone, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct PhoneOrder {
     /// The customer's name and phone number.
     pub reservation: Reservation,

@@ -24,7 +24,6 @@ use crate::read::Reader;
 /// Arguments of [`ExtendedCommand::TradeAtTill`](crate::ExtendedCommand::TradeAtTill).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 9)]
-#[non_exhaustive]
 pub struct TillBasket {
     /// An open till of the venue's own office.
     pub till: TillId,
@@ -48,7 +47,6 @@ pub struct TillBasket {
 
 /// The content of a [`TillBasket`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum BasketTrade {
     /// Sells all items or none.
     #[stored(since = 20)]
@@ -85,7 +83,6 @@ pub enum BasketTrade {
 /// Items of one seller, with each performance at most once.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct BasketSale {
     /// The items to sell.
     pub items: Vec<BasketItem>,
@@ -107,7 +104,6 @@ pub struct BasketSale {
 
 /// One item of a [`BasketSale`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum BasketItem {
     /// Seats of one performance. Their promo code is dropped if it fails here but applies to another item.
     #[stored(since = 20, fields = 3)]
@@ -123,7 +119,6 @@ pub enum BasketItem {
 /// The quote for a [`TillBasket`], in minor units. Refunds are negative.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct BasketAmounts {
     /// The sum of the receipts' amounts.
     pub amount: i64,
@@ -140,7 +135,6 @@ pub struct BasketAmounts {
 /// Accompanies each receipt of a [`TillBasket`], and any other receipt that refunds to a card.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct ReceiptExtension {
     /// The number of the trade's first receipt.
     pub first_receipt: u64,

@@ -15,7 +15,6 @@ use crate::terms::PerformanceStatus;
 /// Arguments of [`PackageAction::TakeAddedDate`](super::PackageAction::TakeAddedDate).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 21, fields = 4)]
-#[non_exhaustive]
 pub struct AddedDateRequest {
     /// The first order of the subscription.
     pub subscription: OrderId,

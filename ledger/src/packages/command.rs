@@ -12,7 +12,6 @@ use crate::waiting_room::RoomPass;
 /// Arguments of [`ExtendedCommand::Package`](crate::ExtendedCommand::Package).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 2)]
-#[non_exhaustive]
 pub struct PackageCommand {
     /// The package. The caller chooses the id of a new one.
     pub package: PackageId,
@@ -22,7 +21,6 @@ pub struct PackageCommand {
 
 /// A change to a package. Lists have at most [`RENEWALS_PER_STEP`](super::RENEWALS_PER_STEP) entries.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum PackageAction {
     /// Creates or replaces the package, and takes the first step of its renewal. Open holds keep their prices.
     #[stored(since = 20, fields = 2)]
@@ -82,7 +80,6 @@ pub enum PackageAction {
 /// A buyer's choice of seats in a package.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct PackageHoldRequest {
     /// The owner of the holds.
     pub holder: Holder,
@@ -98,7 +95,6 @@ pub struct PackageHoldRequest {
 
 /// The reason why a package cannot be saved, sold or renewed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum PackageRefusal {
     /// The package does not exist, or belongs to another seller.
     #[error("there is no such package")]

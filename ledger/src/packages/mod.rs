@@ -57,7 +57,6 @@ pub const MAX_RENEWALS: usize = 20_000;
 
 /// The way in which a buyer's performances and seats are determined.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum PackageKind {
     /// The same seats at all remaining performances.
     #[stored(since = 20)]
@@ -73,7 +72,6 @@ pub enum PackageKind {
 /// The price of one seat for a whole package. Fees and tax apply as they do to a ticket's configured price.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct PackagePrice {
     /// Key of the price category.
     pub category: String,
@@ -86,7 +84,6 @@ pub struct PackagePrice {
 /// The seller's input for a package.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 8)]
-#[non_exhaustive]
 pub struct PackageDefinition {
     /// The name in the shop and on receipts.
     pub name: String,
@@ -109,7 +106,6 @@ pub struct PackageDefinition {
 /// A stored package.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 12)]
-#[non_exhaustive]
 pub struct Package {
     /// Unique id of the package.
     pub id: PackageId,

@@ -23,7 +23,6 @@ use crate::terms::Terms;
 /// A package as a new subscriber can buy it at one time.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 3)]
-#[non_exhaustive]
 pub struct PackageOffer {
     /// The stored package.
     pub package: Package,
@@ -36,7 +35,6 @@ pub struct PackageOffer {
 /// The online price of one seat, in minor units with tax and ticket fees. For a choice, it is that of the cheapest events.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct OfferPrice {
     /// Key of the price category.
     pub category: String,

@@ -14,7 +14,6 @@ use crate::record;
 /// The renewal period of a series.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 2)]
-#[non_exhaustive]
 pub struct RenewalTerms {
     /// Last season's series, or `None` if all subscribers are imported.
     pub previous: Option<PackageId>,
@@ -25,7 +24,6 @@ pub struct RenewalTerms {
 /// A person with seats in a series.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 2)]
-#[non_exhaustive]
 pub struct Subscriber {
     /// Without an e-mail address, only a clerk can renew.
     pub buyer: Buyer,
@@ -40,7 +38,6 @@ pub struct Subscriber {
 /// A subscriber's right to buy their seats again.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 12)]
-#[non_exhaustive]
 pub struct Renewal {
     /// Unique within the package.
     pub id: RenewalId,
@@ -78,7 +75,6 @@ pub struct Renewal {
 
 /// The state of a renewal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum RenewalStatus {
     /// The subscriber has not paid yet.
     #[stored(since = 20)]

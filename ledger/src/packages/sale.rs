@@ -13,7 +13,6 @@ use crate::terms::{RefundPolicy, Terms};
 /// The set that an open hold belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 5)]
-#[non_exhaustive]
 pub struct PackageHold {
     /// The package that priced the set.
     pub package: PackageId,
@@ -34,7 +33,6 @@ pub struct PackageHold {
 /// The set that an order belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct PackageSale {
     /// The package that priced the set.
     pub package: PackageId,
@@ -52,7 +50,6 @@ pub struct PackageSale {
 
 /// The meaning of a series barcode at one performance.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SeriesTicket {
     /// `S`, the seat's first ticket id, and 80 bits that are derived from the order's secret, in hexadecimal.
     pub barcode: String,

@@ -44,7 +44,6 @@ pub(crate) struct MovedSeats {
 
 /// The reason why a subscriber cannot be moved.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum SeatMoveRefusal {
     /// See [`Reader::movable_series`].
     #[error("the booking is no fixed series with an unused ticket of its own for a coming performance")]
@@ -83,7 +82,6 @@ pub enum SeatMoveRefusal {
 }
 
 /// The tickets that a move of a subscriber covers.
-#[non_exhaustive]
 pub struct MovableSeries {
     /// Identifies the subscription.
     pub first_order: OrderId,
@@ -100,7 +98,6 @@ pub struct MovableSeries {
 }
 
 /// A subscriber's tickets for one coming performance.
-#[non_exhaustive]
 pub struct MovableDate {
     /// A performance of the series.
     pub performance: PerformanceId,

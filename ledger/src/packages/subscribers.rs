@@ -21,7 +21,6 @@ pub(crate) type SeatMap = (HallId, u32);
 
 /// A subscription that has a valid ticket and was not ended.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct ActiveSubscription {
     /// Identifies the subscription.
     pub first_order: OrderId,
@@ -45,7 +44,6 @@ pub struct ActiveSubscription {
 
 /// The state of a subscription on a date that the series gained.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum AddedDateStatus {
     /// The subscriber has no ticket. Their seats are kept, except for these, which were taken.
     Kept(Vec<SeatOrArea>),

@@ -31,7 +31,6 @@ pub struct Stock {
 
 /// The tickets of one tier, or the units of one add-on.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct StockCount {
     /// In open holds, including reservations, waitlist offers and orders that await payment.
     pub held: u32,

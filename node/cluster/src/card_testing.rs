@@ -12,7 +12,6 @@ const SUSPICION_LIFETIME_MS: u64 = 24 * 3_600_000;
 
 /// The result of a buyer's attempt to pay online.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PaymentOutcome {
     /// The gateway captured the payment.
     Paid,

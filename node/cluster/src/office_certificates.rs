@@ -14,7 +14,6 @@ use crate::net::ClusterNetwork;
 
 /// A box office's request for a certificate. None of it can be trusted.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OrderRequest {
     /// The box office's `http.acme.directory`.
     pub directory: String,
@@ -32,7 +31,6 @@ impl OrderRequest {
 
 /// The state of an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum OrderReply {
     /// The order is in progress.
     Pending,

@@ -41,7 +41,6 @@ const UNSYNCED_COST_MAX: usize = 12 * SLICE_COST;
 
 /// A queue of bulk work. The lanes take turns, so a backlog in one does not block the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Lane {
     /// Organizers' commands.
     Commands,

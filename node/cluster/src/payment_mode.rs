@@ -26,7 +26,6 @@ const ORDER_BATCH_SIZE: usize = 200;
 
 /// The payments that an installation's data can contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum PaymentMode {
     /// A live key may have been used.
     Unknown,

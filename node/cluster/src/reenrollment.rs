@@ -80,7 +80,6 @@ pub struct Reenrollment {
 
 /// The numbers of a re-enrolled box office's venues, by outcome.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReenrolledVenues {
     /// The box office sells these again.
     pub returned: Vec<u32>,

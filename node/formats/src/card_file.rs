@@ -61,7 +61,6 @@ type CellError = (Field, String);
 
 /// The content of a file of cards.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct CardFile {
     /// The rows without errors. A card that is used up or void has the amount 0.
     pub cards: Vec<ImportedCard>,

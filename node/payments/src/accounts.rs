@@ -42,7 +42,6 @@ impl AccountRequest {
 
 /// The further parameters of [`PaymentGateway::create_account_with`](crate::PaymentGateway::create_account_with).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AccountOptions {
     /// Distinguishes a seller's successive accounts. A retry must pass the same number.
     pub generation: u64,
@@ -79,7 +78,6 @@ pub struct ConnectedAccount {
 
 /// One page of the operator's connected accounts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AccountPage {
     /// Each account with the organization id in its metadata, or `None` if it has none. An organization can have several
     /// accounts, and the id can be that of another cluster.

@@ -6,7 +6,6 @@ use crate::Money;
 
 /// One page of [`balance_transactions`](crate::PaymentGateway::balance_transactions).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BalancePage {
     /// The transactions, newest first.
     pub transactions: Vec<BalanceTransaction>,
@@ -16,7 +15,6 @@ pub struct BalancePage {
 
 /// A change of the balance by `amount` minus both fees. It never changes afterwards.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BalanceTransaction {
     /// The reason for `amount`.
     pub kind: BalanceKind,
@@ -35,7 +33,6 @@ pub struct BalanceTransaction {
 /// The reason for a [`BalanceTransaction`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum BalanceKind {
     /// A payment or refund, or its failure.
     Payment,

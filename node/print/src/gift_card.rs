@@ -8,7 +8,6 @@ use super::typeface::FontWeight;
 
 /// The printable content of one card.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct PrintableCard {
     /// The venue that accepts the card.
     pub issuer: String,

@@ -20,7 +20,6 @@ use crate::{Problem, RequestContext};
 /// The day of a report of balances.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct BalanceDay {
     /// The balances are those at the end of this day in the venue's time zone, such as `2026-11-30`. Defaults to today.
     pub as_of: Option<String>,
@@ -28,7 +27,6 @@ pub struct BalanceDay {
 
 /// The balances at the end of a day or a closed period.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct BalanceReport {
     /// The day, or the period's last day.
     pub as_of: Date,
@@ -44,7 +42,6 @@ pub struct BalanceReport {
 
 /// The advance sales of one performance.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct DeferredRevenue {
     /// The day on which the performance starts, in the venue's time zone.
     pub day: Date,

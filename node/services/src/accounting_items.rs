@@ -21,7 +21,6 @@ use crate::{Problem, RequestContext};
 pub struct Donations(Books);
 
 /// Some donations of one venue. A page can be short or empty without being the last.
-#[non_exhaustive]
 pub struct DonationPage {
     /// The venue whose journal has the entries.
     pub venue: VenueBooks,
@@ -33,7 +32,6 @@ pub struct DonationPage {
 
 /// Net ticket revenue by event.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct TicketRevenueReport {
     /// The first day.
     pub from: Date,
@@ -47,7 +45,6 @@ pub struct TicketRevenueReport {
 
 /// The ticket revenue of one event in one currency.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct EventTicketRevenue {
     /// The event's id.
     pub event: EventId,

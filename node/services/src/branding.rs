@@ -20,7 +20,6 @@ const DEFAULT_SITE_NAME: &str = "Marquee";
 
 /// The brand of a page, e-mail or ticket. Its texts are user input, and must be escaped.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Branding {
     /// The organization whose brand this is. `None` for the operator's brand.
     pub seller: Option<OrganizationId>,

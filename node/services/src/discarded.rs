@@ -18,7 +18,6 @@ use crate::problem::Problem;
 
 /// The first changes of all groups.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct ChangeList {
     /// The changes, in order of id.
     pub changes: Vec<ChangeSummary>,
@@ -28,7 +27,6 @@ pub struct ChangeList {
 
 /// The result of an operator's decision.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Resolution {
     /// `adopted`, `dismissed`, `explained` or `not_adopted`.
     pub outcome: &'static str,

@@ -12,7 +12,6 @@ use crate::outbox::Gateways;
 /// The clients in effect; `None` means disabled. A change of settings replaces only the clients that it affects, so
 /// the others keep their connections, rate limits and circuit breakers.
 #[derive(Clone, Default)]
-#[non_exhaustive]
 pub struct ProviderClients {
     /// The gateways that take new payments.
     pub gateways: Gateways,

@@ -10,7 +10,6 @@ use crate::organizations::host_names::base_url;
 
 /// A verified host name of a seller. The seller can point it at any server, and so read all that browsers send to it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SellerHost {
     /// The organization that owns the host name.
     pub organization: OrganizationId,

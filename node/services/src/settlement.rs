@@ -16,7 +16,6 @@ use crate::{NodeServices, Problem, RequestContext};
 
 /// A settlement report before it is formatted.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Settlement {
     /// The sums of the venues that responded.
     pub totals: BookSums,

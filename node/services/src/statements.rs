@@ -27,7 +27,6 @@ use crate::{Problem, RequestContext};
 /// One amount from the statement of a bank, gateway or reseller.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct StatementForm {
     /// The venue whose journal takes the entry.
     pub venue_id: String,
@@ -52,7 +51,6 @@ pub struct StatementForm {
 /// The entry to reverse.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct StatementReversalForm {
     /// The venue whose journal has the entry.
     pub venue_id: String,
@@ -64,7 +62,6 @@ pub struct StatementReversalForm {
 
 /// An entry as one organization sees it.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ListedStatement {
     /// The venue whose journal has the entry.
     pub venue: VenueId,
@@ -78,7 +75,6 @@ pub struct ListedStatement {
 
 /// An organization's entries, and its payments to guests.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct StatementList {
     /// The first value date.
     pub from: Date,

@@ -70,7 +70,6 @@ const TABLES: &[(Rule, &str, &str)] = &[
 
 /// The counts of the data that a removal deletes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct SandboxData {
     /// The ledgers' records.
     pub sales: SandboxSales,

@@ -15,7 +15,6 @@ const BUYER_MESSAGES: &str = include_str!("../buyer-messages.txt");
 
 /// The result of [`check_languages`].
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct LanguageReport {
     /// The mistakes in the directory.
     pub findings: Vec<Finding>,
@@ -27,7 +26,6 @@ pub struct LanguageReport {
 
 /// How much of a locale is translated.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Coverage {
     /// The BCP 47 tag.
     pub tag: &'static str,

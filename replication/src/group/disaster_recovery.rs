@@ -171,7 +171,6 @@ impl SurvivingNode {
 
 /// The state of a running replica's log, from which a recovery chooses the replica to continue with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct RecoveryPosition {
     /// The index of the last entry that the replica knows to be committed, or 0 if it is empty.
     pub committed: u64,

@@ -67,7 +67,6 @@ impl Quorum {
 
 /// The result of [`Quorum::count`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct VoterCount {
     /// The number of voters that can acknowledge an entry now.
     pub available: usize,

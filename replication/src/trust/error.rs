@@ -4,7 +4,6 @@ use crate::identity::NodeId;
 
 /// An error creating, parsing or installing an authority or a node identity.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum TrustError {
     /// The cluster name is not valid in a certificate.
     #[error(

@@ -43,7 +43,6 @@ type DayOffset = i64;
 
 /// The size of a chain. It has about `7 × weeks × venues × halls × orders_per_performance` orders.
 #[derive(Debug, Clone, Copy, clap::Args)]
-#[non_exhaustive]
 pub struct ChainOptions {
     /// Number of the chain's venues, from 1 to 500.
     #[arg(long, default_value_t = 60)]

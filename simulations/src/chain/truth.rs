@@ -9,7 +9,6 @@ use serde::Serialize;
 
 /// Logins, sample ids, and totals that are summed from the response to each sale and refund.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Truth {
     /// The last date with sales.
     pub today: String,
@@ -35,7 +34,6 @@ pub struct Truth {
 
 /// An account with a verified e-mail address.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct Login {
     /// Id of the account.
     pub account: AccountId,
@@ -45,7 +43,6 @@ pub struct Login {
 
 /// An approved organization and its sales.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct SellerTruth {
     /// Id of the organization.
     pub organization: OrganizationId,
@@ -65,7 +62,6 @@ pub struct SellerTruth {
 
 /// A seller's sales on one date.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct DayTotals {
     /// Orders placed, including free ones.
     pub orders: i64,
@@ -81,7 +77,6 @@ pub struct DayTotals {
 
 /// A customer's purchases from one seller.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-#[non_exhaustive]
 pub struct CustomerTotals {
     /// Orders, including canceled ones.
     pub orders: i64,
@@ -95,7 +90,6 @@ pub struct CustomerTotals {
 
 /// An order with the texts by which staff search for it.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct SampleOrder {
     /// Id of the order.
     pub id: OrderId,
@@ -119,7 +113,6 @@ pub struct SampleOrder {
 
 /// A venue with its box office.
 #[derive(Debug, Clone, Serialize)]
-#[non_exhaustive]
 pub struct SampleVenue {
     /// Id of the venue.
     pub id: VenueId,

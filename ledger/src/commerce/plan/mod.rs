@@ -38,7 +38,6 @@ use crate::refusal::Refusal;
 
 /// A change to one order of a purchase. Amounts are in minor units, and tickets are indices in that order.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum PurchaseChange<'c> {
     /// Charges the order's lines, reverses the tickets that it replaces, and records its payment. An invoice or bank
     /// transfer becomes receivable. Changes nothing if the lines are already sold.
@@ -126,7 +125,6 @@ pub enum PurchaseChange<'c> {
 
 /// The actor, time and reason of a change.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct ChangeContext<'c> {
     /// The person or system that makes the change.
     pub actor: &'c Actor,
@@ -146,7 +144,6 @@ pub struct ChangeContext<'c> {
 
 /// The result of a change.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Plan {
     /// The purchase afterward. Its tickets change only when the plan is committed.
     pub state: PurchaseState,
@@ -168,7 +165,6 @@ pub struct Plan {
 
 /// A refund from one order's payment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PlannedRefund {
     /// The order whose payment is refunded.
     pub order: OrderId,

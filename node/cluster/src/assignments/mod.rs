@@ -82,7 +82,6 @@ struct Switch {
 
 /// The result of an opening or closing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FinishedSwitch {
     /// False for a closing.
     pub is_opening: bool,

@@ -21,7 +21,6 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// The reason why a change was rejected. Only [`Failed`](Self::Failed) may have changed anything.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum AssignmentError {
     /// A group did not respond.
     #[error(transparent)]

@@ -11,7 +11,6 @@ use crate::planning::check_residency;
 
 /// Whether a venue's box office has the venue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum BoxOfficeState {
     /// Another group sells the venue.
     Closed,
@@ -41,7 +40,6 @@ impl BoxOfficeState {
 
 /// A venue's box office: the one that it is assigned to, or else the one that owns it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct BoxOfficeStatus {
     /// The box office node.
     pub node: NodeId,

@@ -30,7 +30,6 @@ impl AttendanceQuery {
 
 /// The tickets of one performance.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TicketUse {
     /// Number of valid tickets.
     pub valid: u32,

@@ -20,7 +20,6 @@ const MEMBER_RECORDS_MAX: usize = 2_000;
 
 /// The conditions that a customer must all meet. The default selects everybody.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct Audience {
     /// The tickets that the customer must have bought.
     pub tickets: TicketFilter,
@@ -30,7 +29,6 @@ pub struct Audience {
 
 /// Each condition needs a valid ticket, in any of the customer's orders.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TicketFilter {
     /// A ticket for this event, also as part of a season ticket.
     pub event: Option<EventId>,
@@ -40,7 +38,6 @@ pub struct TicketFilter {
 
 /// The season tickets that a filter accepts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum SeasonTicket {
     /// Those of any package and season.
     Any,

@@ -17,7 +17,6 @@ use crate::reports::book_sums::{BookBalances, BookSums};
 
 /// Reads one page of a report.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BooksQuery {
     /// The organization's rows. Only the venue's owner includes guests' counter sales.
     pub filter: JournalFilter,
@@ -27,7 +26,6 @@ pub struct BooksQuery {
 
 /// The part of a [`BooksPage`] to fill.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum BooksReport {
     /// Up to this many entries, with their performances' starts.
     Entries(usize),
@@ -41,7 +39,6 @@ pub enum BooksReport {
 
 /// A page of a report. It can be short or empty without being the last.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BooksPage {
     /// The entries, by number.
     pub entries: Vec<BookEntry>,
@@ -60,7 +57,6 @@ pub struct BooksPage {
 
 /// A journal row in one organization's books.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BookEntry {
     /// The row's number in the venue's journal.
     pub number: u64,

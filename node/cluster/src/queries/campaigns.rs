@@ -31,7 +31,6 @@ pub struct CampaignReportQuery {
 
 /// The campaigns with a sale or refund in a period.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CampaignReport {
     /// The highest net revenue comes first.
     pub rows: Vec<CampaignRow>,

@@ -14,7 +14,6 @@ pub struct CardSalesQuery(OrderId);
 
 /// An order for gift cards or passes.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CardSale {
     /// The order, which has a ticket for each card.
     pub order: Order,

@@ -27,7 +27,6 @@ pub struct CardsQuery {
 
 /// The cards that a [`CardsQuery`] reads.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum CardSelection {
     /// One card with its history.
     Id(CardId),
@@ -61,7 +60,6 @@ pub enum CardSelection {
 
 /// The cards that a list includes. An empty name includes all.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CardFilter {
     /// The name of a status.
     pub status: String,
@@ -71,7 +69,6 @@ pub struct CardFilter {
 
 /// The result of a [`CardsQuery`]. A page of a list can be empty without being the last.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CardsPage {
     /// The selected cards.
     pub cards: Vec<CardState>,

@@ -34,7 +34,6 @@ pub type IndexedContacts = Indexed<ContactsQuery>;
 /// The records of one person. A query without history fills only `entries`, `customers` and the `unlinked` records
 /// that have copies of details.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CustomerRecords {
     /// The stored details without repetitions, those of the newest orders first.
     pub entries: Vec<(CustomerRecord, ContactDetails)>,

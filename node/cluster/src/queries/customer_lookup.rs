@@ -32,7 +32,6 @@ pub struct FindPersonQuery {
 
 /// The result of a [`FindPersonQuery`].
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PersonLookup {
     /// The event of the order that the query names, even if its buyer was erased.
     pub event: Option<EventId>,
@@ -42,7 +41,6 @@ pub struct PersonLookup {
 
 /// A person at one venue.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct FoundPerson {
     /// Selects their records at all venues.
     pub query: PersonQuery,
@@ -65,7 +63,6 @@ pub type IndexedCustomerSearch = Indexed<CustomerSearchQuery>;
 
 /// A person that matches a [`CustomerSearchQuery`].
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CustomerMatch {
     /// The customer, or a record of a person who has no customer yet.
     pub customer: CustomerRef,
@@ -91,7 +88,6 @@ pub type IndexedBuyerData = Indexed<BuyerDataQuery>;
 
 /// The result of a [`BuyerDataQuery`].
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BuyerData {
     /// The receipts, invoices and credit notes, without those that name a former buyer.
     pub documents: Vec<(Document, DocumentDetails)>,

@@ -41,7 +41,6 @@ pub struct Customer {
 
 /// One page of a customer's orders.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CustomerOrders {
     /// Newest first.
     pub orders: Vec<Order>,

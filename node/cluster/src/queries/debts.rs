@@ -86,7 +86,6 @@ pub struct ChargebacksQuery {
 
 /// The amounts that a lost dispute left for staff to decide about.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OpenChargeback {
     /// The order that has the balance.
     pub order: OrderId,

@@ -16,7 +16,6 @@ pub type IndexedOpenDisputes = Indexed<OpenDisputesQuery>;
 
 /// The open disputes of one venue.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct VenueDisputes {
     /// The venue's number.
     pub venue: u32,

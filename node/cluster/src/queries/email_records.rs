@@ -22,7 +22,6 @@ pub type IndexedEmailCustomers = Indexed<EmailCustomersQuery>;
 
 /// A customer with the linked records that are their own.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct EmailCustomer {
     /// The customer.
     pub customer: Customer,
@@ -47,7 +46,6 @@ pub type IndexedAccountRecords = Indexed<AccountRecordsQuery>;
 
 /// The records of one venue. A venue that has only a customer to change has none.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct AccountRecords {
     /// The orders and renewals, including `guest_orders`.
     pub records: BTreeSet<CustomerRecord>,

@@ -19,7 +19,6 @@ macro_rules! extended_queries {
     ($($name:ident($query:ty),)*) => {
         /// The wire form of a query for [`NodeContext::query_extended`](crate::context::NodeContext::query_extended).
         #[derive(Debug, Clone, Serialize, Deserialize)]
-        #[non_exhaustive]
         pub enum ExtendedQuery {
             $(
                 #[doc = concat!("See [`", stringify!($query), "`].")]

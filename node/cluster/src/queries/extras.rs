@@ -12,7 +12,6 @@ use crate::replica::{Failure, Snapshot};
 
 /// Covers the filter's performance, or else its event, or else its period. Other conditions are ignored.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum ExtrasQuery {
     /// Returns [`Extras::add_ons`].
     AddOns(OrderFilter),
@@ -25,7 +24,6 @@ pub type IndexedExtras = Indexed<ExtrasQuery>;
 
 /// One group's result.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Extras {
     /// See [`SalesIndex::sold_add_ons`].
     pub add_ons: Vec<(String, String, u64)>,

@@ -24,7 +24,6 @@ const REMOTE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The sales that a query covers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Selection {
     /// `None` selects all sellers.
     pub seller: Option<OrganizationId>,
@@ -42,7 +41,6 @@ impl Selection {
 
 /// The sales that a result lacks. The default is none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Gaps {
     /// Whether older sales are still being indexed.
     pub is_indexing: bool,

@@ -23,7 +23,6 @@ pub struct DonationsQuery {
 
 /// A journal row that changes a donation.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct DonationEntry {
     /// The row's number in the venue's journal.
     pub number: u64,

@@ -20,7 +20,6 @@ use crate::replica::{Failure, Replica, Snapshot};
 
 /// The data of a listed customer beside their totals.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ListedDetails {
     /// The newest details of the last purchase's buyer.
     pub contact: ContactDetails,

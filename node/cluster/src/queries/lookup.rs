@@ -54,7 +54,6 @@ pub struct Rank {
 
 /// The result of a [`LookupQuery`]. Each list is in ascending order of rank.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Lookup {
     /// One order of each purchase with a similar name.
     pub orders: Vec<(Rank, Order)>,
@@ -70,7 +69,6 @@ pub struct Lookup {
 
 /// A subscriber who has not renewed.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SubscriberMatch {
     /// The new season's series.
     pub package: Package,

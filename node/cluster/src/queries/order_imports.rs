@@ -25,7 +25,6 @@ pub struct ImportPreviewQuery(Vec<ImportedOrder>);
 
 /// The result of an [`ImportPreviewQuery`].
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ImportPreview {
     /// The verdict for each row of each order.
     pub verdicts: Vec<Vec<RowVerdict>>,

@@ -20,7 +20,6 @@ const CHANNELS: [Channel; 3] = [Channel::Online, Channel::Counter, Channel::Rese
 
 /// The conditions that listed orders meet. The default is all orders.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OrderFilter {
     /// A name, e-mail address, booking number, invoice number or transfer reference, as typed. With a `performance`
     /// or `event`, sections match too, and with an event or a small performance also parts of words.
@@ -77,7 +76,6 @@ pub struct OrderListCursor(pub(crate) bytes::Bytes);
 
 /// One page of orders.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct OrderListPage {
     /// Newest first. A search by name puts the closest matches first, and then the newest of each name.
     pub orders: Vec<Order>,

@@ -30,7 +30,6 @@ pub struct PaymentPageQuery {
 
 /// One page of each list.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PaymentPage {
     /// Oldest first.
     pub pending: Vec<PendingPayment>,

@@ -22,7 +22,6 @@ pub type IndexedReservations = Indexed<ReservationQuery>;
 
 /// An open reservation that matches a search.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ReservationMatch {
     /// The performance whose seats are reserved.
     pub performance: PerformanceId,

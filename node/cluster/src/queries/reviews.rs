@@ -23,7 +23,6 @@ impl LatestReviewsQuery {
 
 /// The part of a review that any visitor, and therefore a confined box office, may read.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PublicReview {
     /// The author's display name.
     pub author: String,

@@ -51,7 +51,6 @@ pub struct StatementsQuery {
 
 /// The entries that a [`StatementsQuery`] reads.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum StatementSelection {
     /// This seller's entry with this reference.
     Reference(OrganizationId, String),
@@ -64,7 +63,6 @@ pub enum StatementSelection {
 
 /// A page of entries. It can be empty without being the last.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct StatementsPage {
     /// The entries, in no useful order.
     pub entries: Vec<StatementEntry>,

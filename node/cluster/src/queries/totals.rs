@@ -46,7 +46,6 @@ impl SalesReportQuery {
 
 /// One group's part of a sales report.
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct SalesReport {
     /// The totals. Only their days are limited to the period.
     pub total: SalesSummary,
@@ -58,7 +57,6 @@ pub struct SalesReport {
 
 /// Valid tickets of one type in one hall.
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct HallTicketSales {
     /// The currency of their prices.
     pub currency: Currency,

@@ -16,7 +16,6 @@ pub type WithdrawalCursor = (u64, OrderId);
 
 /// The end of a consent.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Withdrawal {
     /// Unix milliseconds.
     pub at_ms: u64,
@@ -30,7 +29,6 @@ pub struct Withdrawal {
 
 /// The cause of a [`Withdrawal`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum WithdrawalReason {
     /// The customer withdrew their consent.
     Withdrawn,
@@ -42,7 +40,6 @@ pub enum WithdrawalReason {
 
 /// One page of the list.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct WithdrawalPage {
     /// Oldest first.
     pub withdrawals: Vec<Withdrawal>,

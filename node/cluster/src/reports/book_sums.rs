@@ -14,7 +14,6 @@ use crate::queries::books::BookEntry;
 
 /// The changes during a time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BookSums {
     /// All lines, by the day in the venue's time zone. Each day balances in each currency.
     pub days: BTreeMap<(Date, Currency, Account, TaxClass), Sides>,
@@ -28,7 +27,6 @@ pub struct BookSums {
 
 /// The amounts that are summed from the journal's start.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct BookBalances {
     /// The net revenue that each performance earns. It is complete only for those that start after the selection.
     pub performances: BTreeMap<(PerformanceId, Currency), i64>,
@@ -43,7 +41,6 @@ pub struct BookBalances {
 
 /// The parties and currency of money that was collected for a seller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Debt {
     /// The organization that is owed the money.
     pub seller: OrganizationId,
@@ -55,7 +52,6 @@ pub struct Debt {
 
 /// The two sides of an account.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Sides {
     /// The sum of the debits.
     pub debit: i64,

@@ -38,7 +38,6 @@ const SUBSTRING_PAGE_BATCHES_MAX: usize = 110;
 
 /// One page of the list.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct CustomerListPage {
     /// Sorted by last purchase, newest first.
     pub customers: Vec<Customer>,

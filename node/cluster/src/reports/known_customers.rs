@@ -30,7 +30,6 @@ const MISMATCHES_MAX: usize = 4;
 
 /// A person who has bought at the venue, subscribes there or has a reservation with details.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Suggestion {
     /// The customer, or a record of a person who has no customer yet.
     pub customer: CustomerRef,

@@ -39,7 +39,6 @@ pub struct RepairReport {
 
 /// A translatable decision or reason for waiting.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct RepairMessage {
     /// The time of a decision, in Unix milliseconds.
     pub at_ms: Option<u64>,

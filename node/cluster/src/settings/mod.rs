@@ -50,7 +50,6 @@ const LEVEL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Error returned when the settings cannot be read, changed or applied. It quotes no secret.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum SettingsError {
     /// The settings are invalid, for this reason.
     #[error("{0}")]

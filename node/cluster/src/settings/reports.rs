@@ -45,7 +45,6 @@ impl FileReport {
 
 /// The state of one node's settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct NodeSettings {
     /// The version in effect, or 0 while the node uses its file.
     pub version: u64,

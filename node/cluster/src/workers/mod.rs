@@ -168,7 +168,6 @@ impl std::fmt::Display for WorkerId {
 
 /// The health of a worker. Counters start at zero when the process starts.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct WorkerStatus {
     /// The worker's group and name.
     pub id: WorkerId,

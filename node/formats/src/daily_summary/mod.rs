@@ -27,7 +27,6 @@ const PERIODS_PER_QUERY: usize = 200;
 
 /// The summary of a period.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct DailySummary {
     /// The first day.
     pub from: Date,
@@ -43,7 +42,6 @@ pub struct DailySummary {
 
 /// One import: whole entries in one currency, within the program's limits.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct SummaryFile {
     /// Unique in the summary. It needs no escaping in a URL or header.
     pub name: String,

@@ -27,7 +27,6 @@ const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// Terms of sale. An omitted field is inherited.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct PartialTermsForm {
     /// ISO 4217 code of the amounts. Required with any amount, except in the overrides of a performance.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -100,7 +99,6 @@ pub struct PartialTermsForm {
 /// The price of a ticket, for one price category or all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct TermsPriceForm {
     /// Key of a price category. Omit it for every category that these terms do not name.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -25,7 +25,6 @@ pub enum DetailLevel {
 
 /// The tickets of a performance that the public can still buy.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct TicketsLeft {
     /// Whether none are left.
     pub is_sold_out: bool,

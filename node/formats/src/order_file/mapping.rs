@@ -33,7 +33,6 @@ pub type ChosenTargets = BTreeMap<ImportValueKind, BTreeMap<String, String>>;
 /// The property of a row that a value describes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum ImportValueKind {
     /// The target is a performance's id or key.
     Performance,
@@ -61,7 +60,6 @@ pub enum ImportValueKind {
 
 /// A distinct value in an imported file, and the target of its rows.
 #[derive(Debug, Clone, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct ImportValue {
     /// The value's first key in the `values` parameter.
     pub kind: ImportValueKind,

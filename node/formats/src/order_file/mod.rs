@@ -52,7 +52,6 @@ type CellError = (Field, String);
 
 /// The organizer's choices for a file.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct ReadOptions {
     /// Detected if `None`.
     pub encoding: Option<Encoding>,
@@ -77,7 +76,6 @@ pub struct ReadOptions {
 
 /// The content of a file.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct OrderFile {
     /// The system whose export was recognized.
     pub source: Option<&'static str>,

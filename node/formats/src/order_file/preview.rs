@@ -18,7 +18,6 @@ const SPREADSHEET_DIGITS: usize = 15;
 
 /// A row, or a subscriber, as it will be imported.
 #[derive(Debug, Clone, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct ImportSample {
     /// Line number in the file, starting at 1.
     pub line: usize,
@@ -28,7 +27,6 @@ pub struct ImportSample {
 
 /// A column that has values, but is not imported.
 #[derive(Debug, Clone, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct UnusedColumn {
     /// The name in the header. A column without one has its number, such as `(5)`, and cannot be mapped.
     pub name: String,

@@ -35,7 +35,6 @@ pub(crate) struct AvailabilityBody {
 /// The tickets that a visitor of a waiting room can hope for.
 #[derive(Debug, Default, Serialize, ToSchema)]
 #[schema(as = WaitingRoomTickets)]
-#[non_exhaustive]
 pub struct RoomTickets {
     /// Number of tickets that the public can buy, summed over the room's performances. Wheelchair spaces, companion
     /// seats and tickets that need a promo code are not counted.

@@ -32,7 +32,6 @@ pub(super) struct AssignmentForm {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = Assignments)]
-#[non_exhaustive]
 pub struct AssignmentsBody {
     /// Sorted by venue number.
     pub items: Vec<AssignmentBody>,
@@ -44,7 +43,6 @@ pub struct AssignmentsBody {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 #[schema(as = Assignment)]
-#[non_exhaustive]
 pub struct AssignmentBody {
     /// The venue's number.
     pub venue: u32,

@@ -21,7 +21,6 @@ use crate::{App, kinds, routes};
 /// The venues whose online sales are paused.
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = ClusterSalesPauses)]
-#[non_exhaustive]
 pub struct SalesPausesBody {
     /// The paused venues of the groups that responded.
     pub venues: Vec<SalesPauseBody>,
@@ -35,7 +34,6 @@ pub struct SalesPausesBody {
 /// A venue whose online sales are paused.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = ClusterSalesPause)]
-#[non_exhaustive]
 pub struct SalesPauseBody {
     /// The venue's number, or 0 for the promo codes of events.
     pub venue: u32,

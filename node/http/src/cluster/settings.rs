@@ -28,7 +28,6 @@ const CONFIRMATION_INTERVAL: Duration = Duration::from_millis(50);
 /// The cluster settings, as the responding node has them.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[schema(as = ClusterSettings)]
-#[non_exhaustive]
 pub struct ClusterSettingsBody {
     /// The version of the replicated settings, or 0 while each node uses its own file.
     pub version: u64,
@@ -45,7 +44,6 @@ pub struct ClusterSettingsBody {
 /// The state of one node's cluster settings.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[schema(as = NodeSettings)]
-#[non_exhaustive]
 pub struct NodeSettingsBody {
     /// The node's id.
     pub id: String,

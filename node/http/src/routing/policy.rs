@@ -25,7 +25,6 @@ pub struct RoutePolicy {
 
 /// The clients that a route serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum RouteKind {
     /// API clients, which send JSON and may use an API key.
     Api,
@@ -37,7 +36,6 @@ pub enum RouteKind {
 
 /// The treatment of a route on an overloaded node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Shedding {
     /// Always served.
     Never,
@@ -55,7 +53,6 @@ pub enum Shedding {
 
 /// The caches that may store a route's responses. A handler sets the lifetime and may allow less, but not more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Caching {
     /// No cache.
     NoStore,
@@ -72,7 +69,6 @@ pub enum Caching {
 ///
 /// The text is the entry's action. API clients filter by it, so a released one never changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Auditing {
     /// None. Tills and doors have their own journal.
     Off,
@@ -88,7 +84,6 @@ pub enum Auditing {
 
 /// A property that only some routes have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum RouteFlag {
     /// Search engines may fetch and index the route.
     Indexed,

@@ -45,7 +45,6 @@ pub struct SearchResultsBody {
 /// A page of results.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = SearchResults)]
-#[non_exhaustive]
 pub struct SearchOutcomeBody {
     /// The matches of the whole query.
     #[serde(flatten)]
@@ -61,7 +60,6 @@ pub struct SearchOutcomeBody {
 /// Further conditions of a search, and those that it could not apply.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = SearchConditions)]
-#[non_exhaustive]
 pub struct ConditionsBody {
     /// The audience from the text or the parameter, in the parameter's format.
     #[schema(example = "children")]

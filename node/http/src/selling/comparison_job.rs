@@ -10,7 +10,6 @@ use crate::api::timestamps::format_timestamp;
 /// Requests a comparison in the background.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct BackgroundChoice {
     /// With `gateway=true`: starts a job at once, which replaces a stored result. Omit it when you poll the job.
     pub background: Option<bool>,

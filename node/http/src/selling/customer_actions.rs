@@ -27,7 +27,6 @@ pub(super) fn router(app: &App) -> Routes {
 
 /// The order or renewal that names the customer in `/customers/{id}`.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct CustomerReference {
     /// An order or a renewal.
     pub record: CustomerRecord,

@@ -31,7 +31,6 @@ pub struct UnpaidRefundBody {
 
 /// The amounts that a lost dispute left for the seller to decide about.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct OpenChargebackBody {
     /// The order that has the balance.
     #[schema(value_type = String)]

@@ -26,7 +26,6 @@ pub const OPEN_CHANGES: &str =
 /// One page of the changes that a restore discarded.
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = DiscardedChanges)]
-#[non_exhaustive]
 pub struct DiscardedChangesBody {
     /// At most 200 changes, by venue and then oldest first.
     pub items: Vec<DiscardedChangeBody>,
@@ -39,7 +38,6 @@ pub struct DiscardedChangesBody {
 /// A purchase, performance, card or series that changed after the restore point.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DiscardedChange)]
-#[non_exhaustive]
 pub struct DiscardedChangeBody {
     /// The id of the purchase's first order, the canceled performance, the card or the series.
     pub id: String,
@@ -68,7 +66,6 @@ pub struct DiscardedChangeBody {
 /// The result of a decision on a discarded change.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DiscardedChangeResolution)]
-#[non_exhaustive]
 pub struct ChangeResolutionBody {
     /// `adopted`, `dismissed`, `explained` (no difference remained) or `not_adopted` (the change stays listed).
     #[schema(example = "adopted")]

@@ -95,7 +95,6 @@ pub struct PendingPaymentsBody {
 /// Pending payments, debts and chargeback balances.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = OpenPaymentsBody)]
-#[non_exhaustive]
 pub struct PaymentListBody {
     /// The pending payments and the debts.
     #[serde(flatten)]

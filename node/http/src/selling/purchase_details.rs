@@ -27,7 +27,6 @@ use crate::{App, Problem};
 
 /// A purchase, worded in the reader's language.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct PurchaseDetails {
     /// The order that identifies the purchase to this reader, and whose number is the purchase's.
     pub id: OrderId,
@@ -43,7 +42,6 @@ pub struct PurchaseDetails {
 
 /// One order of a purchase: the tickets for a performance, or gift cards.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct PurchaseItem {
     /// The stored order.
     pub order: Order,
@@ -67,7 +65,6 @@ pub struct PurchaseItem {
 
 /// The start of an item's performance.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct ItemDate {
     /// Unix milliseconds.
     pub starts_at_ms: u64,
@@ -77,7 +74,6 @@ pub struct ItemDate {
 
 /// The state of an item, from the most to the least relevant for its buyer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum ItemState {
     /// Booked, and the performance has not ended.
     Valid,
@@ -97,7 +93,6 @@ pub enum ItemState {
 
 /// A code that admits its bearer.
 #[derive(Clone)]
-#[non_exhaustive]
 pub struct PurchaseTicket {
     /// The content of the QR code.
     pub code: String,

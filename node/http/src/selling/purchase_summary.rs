@@ -22,7 +22,6 @@ use crate::{App, Problem};
 
 /// The current tickets and the money of a purchase, worded in the request's language.
 #[derive(Debug, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct PurchaseSummary {
     /// The bookings that have valid tickets, oldest first. Empty if the purchase has only one booking.
     pub bookings: Vec<CurrentBooking>,
@@ -34,7 +33,6 @@ pub struct PurchaseSummary {
 
 /// A booking of a purchase with its valid tickets.
 #[derive(Debug, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct CurrentBooking {
     /// Unique id of the booking.
     #[schema(value_type = String)]
@@ -52,7 +50,6 @@ pub struct CurrentBooking {
 
 /// A labeled amount in the summary of a purchase.
 #[derive(Debug, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct PurchaseAmount {
     /// The kind of amount, such as "Refund".
     pub label: String,

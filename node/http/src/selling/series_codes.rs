@@ -15,7 +15,6 @@ use super::ticket_pdf::build_ticket_sheet;
 use crate::{App, Problem};
 
 /// A seat of a series.
-#[non_exhaustive]
 pub struct SeriesCode {
     /// The package's name.
     pub name: String,

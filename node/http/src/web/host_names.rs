@@ -10,7 +10,6 @@ use crate::App;
 
 /// The names that this node's listener must serve. Each set has its own ACME certificate.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ListenerNames {
     /// The shop's hosts.
     pub shared: BTreeSet<String>,
@@ -20,7 +19,6 @@ pub struct ListenerNames {
 
 /// The [`ListenerNames`], split by whether a browser can use them now.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct NameCoverage {
     /// The names with a valid certificate, or all names if the node does not terminate TLS.
     pub served: BTreeSet<String>,

@@ -179,7 +179,6 @@ pub(super) static PERMISSIONS: [Permission; 14] = [
 
 /// The result of [`Stripe::check_key`].
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct KeyCheck {
     /// The permissions that Stripe denied.
     pub missing: Vec<MissingPermission>,
@@ -189,7 +188,6 @@ pub struct KeyCheck {
 
 /// A permission that the API key lacks.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct MissingPermission {
     /// Such as `read access to Disputes on connected accounts`.
     pub name: String,

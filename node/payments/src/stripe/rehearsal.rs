@@ -43,7 +43,6 @@ const ACCOUNT_EVENTS: [&str; 2] = ["account.updated", "account.application.deaut
 
 /// The reason a rehearsal cannot start.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum RehearsalError {
     /// The key is a live key, or of an unknown kind.
     #[error("a rehearsal needs a test key, which begins with sk_test_ or rk_test_; nothing was sent")]
@@ -55,7 +54,6 @@ pub enum RehearsalError {
 
 /// The result of one step of a [`Rehearsal`].
 #[derive(Debug, Serialize)]
-#[non_exhaustive]
 pub struct RehearsalStep {
     /// Such as `refund`, or `seller refund` on the connected account.
     pub name: String,

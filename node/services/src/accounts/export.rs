@@ -28,7 +28,6 @@ const ORDER_BATCH_SIZE: usize = 100;
 const REVIEW_BATCH_SIZE: usize = 1_000;
 
 /// The part of an export whose size is bounded. The stored records contain secrets, which must not be rendered.
-#[non_exhaustive]
 pub struct AccountData {
     /// The caller's account.
     pub account: Account,

@@ -18,7 +18,6 @@ pub struct Color(pub [u8; 3]);
 
 /// The accent colors of a brand. All meet WCAG level AA.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Palette {
     /// For light pages, e-mails and paper.
     pub light: Accents,
@@ -28,7 +27,6 @@ pub struct Palette {
 
 /// The accent colors of one color scheme.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Accents {
     /// Links and buttons. It is the brand color itself if that has enough contrast.
     pub accent: Color,

@@ -36,7 +36,6 @@ pub struct NewPerformance {
 
 /// Whether a new performance fits into its hall.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum SlotStatus {
     /// The hall is free, or the performance shares it.
     Free,

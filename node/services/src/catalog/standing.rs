@@ -21,7 +21,6 @@ use crate::{Problem, kinds};
 
 /// The place of a standing event. A new hall has the given price category, and takes its name.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub enum StandingPlace {
     /// A new venue with a new hall.
     NewVenue(Box<VenueDetails>, PriceCategory),

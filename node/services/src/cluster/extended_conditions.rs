@@ -17,7 +17,6 @@ const SUBJECT_CHARS_MAX: usize = 253;
 /// The kinds of [`ExtendedCondition`]. Their names are gossiped, and a node ignores those that it does not know.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum ExtendedConditionKind {
     /// The node has no valid HTTPS certificate for the host name in the subject.
     HttpsCertificateMissing,

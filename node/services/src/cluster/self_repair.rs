@@ -16,7 +16,6 @@ use crate::{Problem, RequestContext, kinds};
 /// The state of self-repair.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[schema(as = SelfRepair)]
-#[non_exhaustive]
 pub struct RepairBody {
     /// The setting `cluster.repair.enabled`.
     pub enabled: bool,
@@ -33,7 +32,6 @@ pub struct RepairBody {
 /// A decision, or a reason for waiting.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[schema(as = SelfRepairEntry)]
-#[non_exhaustive]
 pub struct RepairEntryBody {
     /// Time of the decision (RFC 3339); null for a reason for waiting.
     pub at: Option<String>,

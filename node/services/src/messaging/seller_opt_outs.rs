@@ -24,7 +24,6 @@ const LOOKUP_BATCH_SIZE: usize = 32;
 
 /// An e-mail address's opt-out from one seller.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct SellerOptOut {
     /// The organization whose e-mails are stopped.
     pub seller: OrganizationId,

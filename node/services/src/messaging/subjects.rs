@@ -16,7 +16,6 @@ use crate::organizations::owner_notices::{OwnerNotice, PAYMENTS_BLOCKED_MARKER};
 
 /// The meaning of a stored subject. Code that displays a message starts from this type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DecodedSubject<'s> {
     /// The stored variant has its literal meaning.
     Base(&'s MessageSubject),

@@ -19,7 +19,6 @@ const MINUTE_MS: u64 = 60_000;
 
 /// The period around a performance's start in which its tickets admit. An end that is `None` stays as it is.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AdmissionWindow {
     /// Minutes before the start at which admission opens.
     pub opens_minutes_before: Option<u32>,

@@ -16,7 +16,6 @@ use crate::selling::order_lists::GROUP_TIMEOUT;
 
 /// The result of [`find_clerk_venues`], as venue numbers.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct ClerkVenues {
     /// The venues in whose box office the account is a clerk.
     pub found: BTreeSet<u32>,

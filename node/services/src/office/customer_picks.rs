@@ -22,7 +22,6 @@ use crate::selling::customer_actions::parse_reference;
 
 /// The customer of a sale or reservation, as its command names them.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct SaleCustomer {
     /// The customer to link.
     pub id: Option<CustomerId>,

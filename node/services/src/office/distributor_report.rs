@@ -19,7 +19,6 @@ use crate::{Problem, RequestContext};
 
 /// The admissions of one venue on seven program days.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct DistributorReport {
     /// The first program day.
     pub from: Date,
@@ -31,7 +30,6 @@ pub struct DistributorReport {
 
 /// The admissions of one event in one currency.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct FilmReport {
     /// The event.
     pub event: EventId,
@@ -47,7 +45,6 @@ pub struct FilmReport {
 
 /// The tickets that share a row.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct AdmissionKind {
     /// The program day of the performance.
     pub day: Date,
@@ -61,7 +58,6 @@ pub struct AdmissionKind {
 
 /// Valid tickets and their revenue after discounts and partial refunds, in minor units.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Admissions {
     /// The number of tickets, whether or not they were scanned.
     pub count: i64,

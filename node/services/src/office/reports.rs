@@ -113,7 +113,6 @@ impl ResellerTotals {
 
 /// The settlement of a branch's [`ResellerTotals`] in the period.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct ResellerBalance {
     /// The recorded commissions that the branch kept.
     pub commission: i64,

@@ -22,7 +22,6 @@ const CONCURRENT_TICKETS: usize = 128;
 
 /// The result of [`undo_scans_before`].
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct ScanReset {
     /// The number of tickets whose earlier scans no longer count.
     pub undone: usize,

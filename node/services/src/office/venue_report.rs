@@ -20,7 +20,6 @@ use crate::{NodeServices, Problem, RequestContext};
 
 /// A box office report with its period.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct PeriodReport {
     /// First day of the period.
     pub from: Date,

@@ -25,7 +25,6 @@ const NOT_LISTED: &str = "must be one of the listed values";
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = AccountMapping)]
-#[non_exhaustive]
 pub struct AccountMappingForm {
     /// The program that imports the summary, or null.
     pub program: Option<String>,
@@ -47,7 +46,6 @@ pub struct AccountMappingForm {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = RateMapping)]
-#[non_exhaustive]
 pub struct RateMappingForm {
     /// The journal's account.
     #[schema(example = "tickets")]
@@ -67,7 +65,6 @@ pub struct RateMappingForm {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = DatevClient)]
-#[non_exhaustive]
 pub struct DatevClientForm {
     /// The Beraternummer, from 1001 to 9999999.
     pub consultant_number: u32,

@@ -27,7 +27,6 @@ const GROUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The creator of a credential. A credential that an API key created is attributed to the key's creator, if known.
 #[derive(Debug, Clone, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct CredentialCreator {
     /// The account or API key.
     pub id: String,

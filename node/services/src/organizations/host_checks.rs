@@ -28,7 +28,6 @@ const DAY_MS: u64 = 86_400_000;
 
 /// A record that the seller creates at its DNS provider.
 #[derive(Debug, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct DnsRecord {
     /// `TXT`, `CNAME`, `A` or `AAAA`.
     #[serde(rename = "type")]

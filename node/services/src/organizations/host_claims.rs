@@ -20,7 +20,6 @@ const REGISTRY_LABELS: [&str; 10] = ["ac", "co", "com", "edu", "gob", "gov", "ne
 
 /// A claimed host name with its setup instructions.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct HostSetup {
     /// The name, and the state of each step.
     pub claim: HostClaim,

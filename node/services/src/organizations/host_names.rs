@@ -8,7 +8,6 @@ use super::host_checks::url_host;
 
 /// The site that a host name serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum HostOwner {
     /// The operator's name, or one that no seller has ever verified. An unverified claim has no effect, because any
     /// seller can claim an alias that the operator has not listed.

@@ -28,7 +28,6 @@ pub const NOTE_CHARS_MAX: usize = 1_000;
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = InvoiceSettings)]
-#[non_exhaustive]
 pub struct InvoiceSettingsForm {
     /// Whether an invoice waits until it has all required content. Null turns the check on for new sellers in the EU.
     pub checks_content: Option<bool>,
@@ -48,7 +47,6 @@ pub struct InvoiceSettingsForm {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = BankDetails)]
-#[non_exhaustive]
 pub struct BankDetailsForm {
     /// The account holder's name.
     pub holder: String,
@@ -64,7 +62,6 @@ pub struct BankDetailsForm {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = TaxDescription)]
-#[non_exhaustive]
 pub struct TaxDescriptionForm {
     /// The rate in percent, such as `14.975`. Null describes the amounts to which no tax applies.
     pub rate_percent: Option<String>,
@@ -83,7 +80,6 @@ pub struct TaxDescriptionForm {
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = TaxComponent)]
-#[non_exhaustive]
 pub struct TaxComponentForm {
     /// The component's name, such as `GST`.
     pub name: String,

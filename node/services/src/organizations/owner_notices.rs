@@ -29,7 +29,6 @@ pub const PAYMENTS_BLOCKED_MARKER: OrganizationId = OrganizationId(u128::MAX);
 
 /// A change that every owner must know about. The numbers are stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum OwnerNotice {
     /// An API key was created.
     ApiKeyCreated = 1,

@@ -19,7 +19,6 @@ use crate::{Problem, RequestContext, kinds};
 /// An organization's own shop.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Storefront)]
-#[non_exhaustive]
 pub struct StorefrontSettings {
     /// The storefront's name in `/s/{slug}`.
     #[schema(example = "riverside-players")]

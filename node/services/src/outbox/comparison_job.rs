@@ -26,7 +26,6 @@ const OPEN_RESULT_LIFETIME_MS: u64 = 3_600_000;
 
 /// The state of a comparison that runs in the background.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct ComparisonProgress {
     /// Money that moved after this time is not compared. In Unix milliseconds.
     pub started_ms: u64,

@@ -33,7 +33,6 @@ const REPLACED_ACCOUNT_MS: u64 = 180 * DAY_MS;
 
 /// The state of the import of a seller's payouts.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct PayoutImportStatus {
     /// The venue whose journal takes the next payout; `None` if the seller sells nowhere.
     pub venue: Option<VenueBooks>,

@@ -40,7 +40,6 @@ impl FeedOptions {
 }
 
 /// A computed feed.
-#[non_exhaustive]
 pub struct Recommendations {
     /// The recommendations, best first.
     pub picked: Vec<Recommendation>,

@@ -26,7 +26,6 @@ const ACCOUNT_LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
 
 /// The location of a caller who has not entered one.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct InferredLocation {
     /// `None` if even the node's own location is unknown.
     pub point: Option<Point>,

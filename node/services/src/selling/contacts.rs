@@ -28,7 +28,6 @@ use super::packages::authorize_package;
 use crate::{Problem, RequestContext, kinds};
 
 /// A customer as one member of the seller's staff may see them.
-#[non_exhaustive]
 pub struct CustomerProfile {
     /// The buyer or subscriber of the record that names the customer.
     pub buyer: Buyer,

@@ -44,7 +44,6 @@ pub struct GuestErasure {
 
 /// A [`GuestErasure`] with the venues that it had to skip.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct GuestErasureReport {
     /// The result at the venues that responded.
     pub erasure: GuestErasure,

@@ -21,7 +21,6 @@ const COMPANION_WORDS: [&str; 5] = [
 
 /// An unvalidated entry of a guest list.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct GuestLine {
     /// The position in the input, counting from 1.
     pub number: usize,

@@ -32,7 +32,6 @@ const ORDER_BATCH_SIZE: usize = 500;
 
 /// An entry of a guest list.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ListedGuest {
     /// The guest's order, whose buyer is the guest.
     pub order: Order,
@@ -44,7 +43,6 @@ pub struct ListedGuest {
 
 /// The guests to add to a list.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct NewGuests {
     /// The entries. More than [`MAX_GUESTS`] are rejected.
     pub lines: Vec<GuestLine>,
@@ -58,7 +56,6 @@ pub struct NewGuests {
 
 /// The effect of one line of [`NewGuests`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum LineStatus {
     /// The guest gets tickets.
     New,
@@ -76,7 +73,6 @@ pub enum LineStatus {
 
 /// The result of checking [`NewGuests`] against the list.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct GuestPreview {
     /// Every line with its effect.
     pub lines: Vec<(GuestLine, LineStatus)>,

@@ -9,7 +9,6 @@ use marquee_ledger::order::{GatewayRefundState, Order, Posting, Refund};
 use super::order_view::OrderView;
 
 /// An event in an order's history.
-#[non_exhaustive]
 pub enum OrderEvent<'o> {
     /// The order was placed, by this actor if one is known.
     Placed(Option<&'o Actor>),

@@ -13,7 +13,6 @@ use super::door_status::DoorStatus;
 use super::hall::HallMap;
 
 /// The values that are derived from an order. Amounts are in minor units of the order's currency.
-#[non_exhaustive]
 pub struct OrderView<'o> {
     /// The stored order.
     pub order: &'o Order,
@@ -42,7 +41,6 @@ pub struct OrderView<'o> {
 }
 
 /// The values that are derived from one ticket.
-#[non_exhaustive]
 pub struct OrderTicket<'o> {
     /// The [name](ticket_status_name) of the status, `blocked` or `exchanged`.
     pub status: &'static str,

@@ -16,7 +16,6 @@ const SITE_TERMS_PATH: &str = "/terms";
 
 /// The party to a buyer's contract. Details that it has not entered are empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LegalSeller {
     /// `None` if the operator sells in its own name.
     pub organization: Option<OrganizationId>,

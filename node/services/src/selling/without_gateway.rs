@@ -13,7 +13,6 @@ use crate::{Problem, kinds};
 
 /// The ways to book a performance online while there is no gateway.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct PaymentOptions {
     /// Whether the performance offers bank transfers, and enough time is left for one.
     pub has_bank_transfer: bool,

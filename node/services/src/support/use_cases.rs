@@ -32,7 +32,6 @@ pub struct SupportRequest {
 
 /// The side of a conversation on which the caller acts. Nobody is an agent in their own conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Side {
     /// The person who opened the conversation.
     Requester,

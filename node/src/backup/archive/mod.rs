@@ -50,7 +50,6 @@ use super::FolderError;
 
 /// Error returned when an archive cannot be written or read.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ArchiveError {
     /// The settings are incomplete or invalid.
     #[error("cannot open the archive: {0}")]

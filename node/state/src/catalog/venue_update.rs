@@ -11,7 +11,6 @@ pub const VENUE_UPDATE_BATCH_SIZE: usize = 20;
 /// The remaining work, in the order of performance ids. It is stored in the venue's row, so it moves with the venue.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 3)]
-#[non_exhaustive]
 pub struct VenueUpdate {
     /// The first performance that has yet to inherit the tax.
     pub tax_from: Option<PerformanceId>,

@@ -12,7 +12,6 @@ use crate::partition::Partition;
 
 /// A command that the exhaustive [`Command`] lacks.
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedCommand {
     /// Replaces a [`NamedRecord`] by compare-and-set. Repeating the latest write succeeds and changes nothing.
     #[stored(since = 14, fields = 3)]
@@ -116,7 +115,6 @@ impl ExtendedCommand {
 
 /// The result of a successful [`ExtendedCommand`].
 #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedOutcome {
     /// An outcome that a [`Command`] can have, too.
     #[stored(since = 14)]
@@ -135,7 +133,6 @@ pub enum ExtendedOutcome {
 
 /// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum ExtendedRefusal {
     /// A refusal that a [`Command`] can get, too.
     #[error(transparent)]
@@ -168,7 +165,6 @@ pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
 /// published to the feed, so it stays on the replicas of the directory's group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 14, fields = 3)]
-#[non_exhaustive]
 pub struct NamedRecord {
     /// The number of writes; 0 if the record does not exist. A restore or recovery can set it back.
     pub version: u64,

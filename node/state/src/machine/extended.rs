@@ -32,7 +32,6 @@ macro_rules! extended_parts {
     ($(#[stored(since = $since:literal)] $subject:ident::$part:ident)*) => {
         /// An extended command for the ledger or any part.
         #[derive(Debug, Clone, PartialEq, Stored, Deserialize)]
-        #[non_exhaustive]
         pub enum ExtendedCommand {
             /// A ledger command.
             #[stored(since = 13)]
@@ -167,7 +166,6 @@ impl RegisteredCommand for marquee_ledger::ExtendedCommand {
 
 /// Any command in a log entry. Readers of the log use this type, because [`decode_command`] omits extended commands.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 #[allow(clippy::large_enum_variant, reason = "boxing would add an allocation to every sale")]
 pub enum LogCommand {
     /// A command of the released types.
@@ -223,7 +221,6 @@ impl LogCommand {
 
 /// The response to a [`LogCommand`].
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct LogAnswer {
     /// The answer, or [`Answer::Unreadable`] if it is in `extended`.
     pub base: Answer,

@@ -17,7 +17,6 @@ use crate::partition::Partition;
 
 /// The subject matter of an [`ExtendedDraft`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedSubject {
     /// The payment link of this reservation.
     #[stored(since = 20)]
@@ -51,7 +50,6 @@ pub enum ExtendedSubject {
 
 /// The start or end of a problem with a venue's box office node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum BoxOfficeNotice {
     /// The box office is open and offline, so the venue does not sell online.
     #[stored(since = 22)]
@@ -82,7 +80,6 @@ impl BoxOfficeNotice {
 
 /// A change to a storefront's host name that the organization's owners must know about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum HostNotice {
     /// The name was verified, and has replaced any earlier one.
     #[stored(since = 20)]
@@ -137,7 +134,6 @@ impl ExtendedSubject {
 /// An e-mail to be queued.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct ExtendedDraft {
     /// The id, derived from the recipient and the cause.
     pub id: MessageId,
@@ -160,7 +156,6 @@ impl ExtendedDraft {
 /// A stored [`ExtendedDraft`] with its delivery status.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 20, fields = 4)]
-#[non_exhaustive]
 pub struct ExtendedMessage {
     /// The recipient and subject matter.
     pub draft: ExtendedDraft,
@@ -171,7 +166,6 @@ pub struct ExtendedMessage {
 
 /// A command that the exhaustive [`Command`] lacks.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedCommand {
     /// Queues an e-mail, unless one with its id exists.
     #[stored(since = 20)]
@@ -213,7 +207,6 @@ impl ExtendedCommand {
 
 /// The result of a successful [`ExtendedCommand`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedOutcome {
     /// An outcome that a [`Command`] can have, too.
     #[stored(since = 20)]
@@ -222,7 +215,6 @@ pub enum ExtendedOutcome {
 
 /// The reason why an [`ExtendedCommand`] was refused.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedRefusal {
     /// A refusal that a [`Command`] can get, too.
     #[stored(since = 20)]

@@ -9,7 +9,6 @@ use crate::accounts::EmailAddress;
 
 /// Any stored e-mail. New kinds are variants of [`ExtendedSubject`](super::ExtendedSubject).
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum StoredMessage {
     /// An e-mail with a released subject.
     Base(Message),

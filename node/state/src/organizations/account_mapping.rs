@@ -9,7 +9,6 @@ use serde::Deserialize;
 /// A seller's settings for the daily summary.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 5)]
-#[non_exhaustive]
 pub struct AccountMapping {
     /// `None` until the seller chooses one.
     pub program: Option<AccountingProgram>,
@@ -25,7 +24,6 @@ pub struct AccountMapping {
 
 /// A program that imports the daily summary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum AccountingProgram {
     /// Xero's manual journals.
     #[stored(since = 15)]
@@ -41,7 +39,6 @@ pub enum AccountingProgram {
 /// The seller's account for one of the journal's accounts at one tax rate.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
-#[non_exhaustive]
 pub struct RateMapping {
     /// The name of the journal's account.
     pub account: String,
@@ -56,7 +53,6 @@ pub struct RateMapping {
 /// The identity of a seller's books in DATEV.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 15, fields = 4)]
-#[non_exhaustive]
 pub struct DatevClient {
     /// The Beraternummer, from 1,001 to 9,999,999.
     pub consultant_number: u32,

@@ -9,7 +9,6 @@ use crate::catalog::cache::CatalogIndex;
 
 /// Something that depends on the organization's status, whatever the member's role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Capability {
     /// Read its own data, change or remove members, and revoke credentials.
     Administer,
@@ -45,7 +44,6 @@ pub enum Capability {
 
 /// The reason why an organization lacks a [`Capability`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Restriction {
     /// The application waits for the operator's decision.
     #[error("the organization has not been approved; until then, it can prepare venues, halls and drafts")]

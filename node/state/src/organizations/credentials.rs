@@ -34,7 +34,6 @@ pub(super) struct Revocation {
 /// The people who set up an organization's payout account.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 3)]
-#[non_exhaustive]
 pub struct PayoutOrigin {
     /// The account that connected the payout account, if it is known.
     pub creator: Option<AccountId>,

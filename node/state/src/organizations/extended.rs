@@ -21,7 +21,6 @@ use crate::partition::Partition;
 
 /// A command that the exhaustive [`Command`] lacks.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedCommand {
     /// Changes an organization, like [`Command::Change`].
     #[stored(since = 13, fields = 4)]
@@ -68,7 +67,6 @@ impl ExtendedCommand {
 
 /// A change to one organization that the exhaustive [`Edit`] lacks.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedEdit {
     /// Creates a credential and records its creator. A plain [`Edit`] records the acting member, but no operator.
     #[stored(since = 13, fields = 2)]
@@ -201,7 +199,6 @@ impl ExtendedEdit {
 
 /// The result of a successful [`ExtendedCommand`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedOutcome {
     /// An outcome that a [`Command`] can have, too.
     #[stored(since = 13)]
@@ -210,7 +207,6 @@ pub enum ExtendedOutcome {
 
 /// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum ExtendedRefusal {
     /// A refusal that a [`Command`] can get, too.
     #[error(transparent)]

@@ -20,7 +20,6 @@ use crate::catalog::terms::{TermsLayer, TermsRefusal, TermsScope, check_layer_ch
 /// a copy, including confined box offices, so it contains no secrets or personal data.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 8)]
-#[non_exhaustive]
 pub struct OrganizationExtension {
     /// The account that created each API key, by the key's id. Keys with an unknown creator have no entry.
     pub api_key_creators: BTreeMap<AccountId, AccountId>,
@@ -75,7 +74,6 @@ pub struct OrganizationExtension {
 /// The settings of one organization that only an operator changes. They outlast changes of status.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 4)]
-#[non_exhaustive]
 pub struct OperatorControls {
     /// Whether members and API keys are barred from refunding.
     pub refunds_frozen: bool,

@@ -12,7 +12,6 @@ const GRACE_PERIOD_MS: u64 = 7 * 86_400_000;
 /// An organization's current and former host names.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 2)]
-#[non_exhaustive]
 pub struct HostNames {
     /// The name that the organization wants to use. It affects nobody else until it is verified.
     pub claim: Option<HostClaim>,
@@ -27,7 +26,6 @@ pub struct HostNames {
 /// A claim to a host name. Times are log times, in Unix milliseconds.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 18, fields = 7)]
-#[non_exhaustive]
 pub struct HostClaim {
     /// In lowercase ASCII, without a trailing dot.
     pub name: String,
@@ -51,7 +49,6 @@ pub struct HostClaim {
 
 /// A node's observation of one step in the setup of a host name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum HostCheck {
     /// Whether the TXT record exists.
     #[stored(since = 18)]

@@ -9,7 +9,6 @@ use super::entity::Organization;
 
 /// The reason why the gateway rejects a seller's payments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum PaymentBlockReason {
     /// The gateway has disabled charges on the account.
     #[stored(since = 14)]
@@ -41,7 +40,6 @@ impl PaymentBlockReason {
 /// A confirmed, lasting rejection of a seller's online payments.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 14, fields = 5)]
-#[non_exhaustive]
 pub struct PaymentBlock {
     /// Name of the payment gateway.
     pub gateway: String,

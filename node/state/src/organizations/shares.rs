@@ -16,7 +16,6 @@ const TERMS_MAX: usize = 10 * SHARES_MAX;
 /// The rights that a guest gives a venue's tills, beyond selling, scanning and taking back their own sales.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 2)]
-#[non_exhaustive]
 pub struct TillConsent {
     /// Whether tills may refund and exchange orders that were not paid at the venue's box offices.
     pub refunds: bool,
@@ -34,7 +33,6 @@ impl TillConsent {
 
 /// The terms on which an organization sells at another's venue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ShareTerms {
     /// Whether the host has ended the share.
     pub has_ended: bool,

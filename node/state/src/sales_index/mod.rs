@@ -46,7 +46,6 @@ pub fn table_name(namespace: &str) -> String {
 
 /// The sales of one seller at one venue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct Scope {
     /// The venue's number.
     pub venue: u32,

@@ -20,7 +20,6 @@ pub struct SalesIndex(pub(super) Option<ReadOnlyTable<Bytes, Bytes>>);
 
 /// The order of a scan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Direction {
     /// The lowest key comes first.
     Ascending,

@@ -10,7 +10,6 @@ use crate::levels;
 
 /// Any webhook event type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ExtendedEventType {
     /// A type from below feature level 15.
     Base(WebhookEventType),

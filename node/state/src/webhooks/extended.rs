@@ -10,7 +10,6 @@ use crate::partition::Partition;
 
 /// A command that the exhaustive [`Command`] lacks.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedCommand {
     /// Records who adds an endpoint, changes its URL or rotates its secret.
     #[stored(since = 13, fields = 2)]
@@ -56,7 +55,6 @@ impl ExtendedCommand {
 
 /// The result of a successful [`ExtendedCommand`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ExtendedOutcome {
     /// An outcome that a [`Command`] can have, too.
     #[stored(since = 13)]
@@ -65,7 +63,6 @@ pub enum ExtendedOutcome {
 
 /// The reason why an [`ExtendedCommand`] was refused. A refused command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum ExtendedRefusal {
     /// A refusal that a [`Command`] can get, too.
     #[error(transparent)]
@@ -85,7 +82,6 @@ pub type ExtendedResult = Result<ExtendedOutcome, ExtendedRefusal>;
 /// More fields of an [`Endpoint`](super::Endpoint).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 13, fields = 1)]
-#[non_exhaustive]
 pub struct EndpointExtension {
     /// The account or API key that added the endpoint, or `None` if it is unknown.
     pub creator: Option<AccountId>,

@@ -73,7 +73,6 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// An error starting a QUIC transport.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum BindError {
     /// The socket address cannot be bound.
     #[error(

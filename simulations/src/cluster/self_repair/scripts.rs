@@ -23,7 +23,6 @@ const REACTION_MS: u64 = 4_000;
 
 /// A bug whose effect the simulator causes, to prove that an audit finds it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
 pub enum RepairBug {
     /// The status ignores a leader that responds but cannot commit.
     StallUnreported,

@@ -25,7 +25,6 @@ const SWITCH_TIMEOUT: Duration = Duration::from_secs(1_200);
 
 /// Results of the measurement.
 #[derive(Debug, Serialize)]
-#[non_exhaustive]
 pub struct Report {
     /// The switches in order. The first opens the box office, and each begins as soon as the previous one has ended.
     pub switches: Vec<Switch>,
@@ -35,7 +34,6 @@ pub struct Report {
 
 /// One move of the venue.
 #[derive(Debug, Serialize)]
-#[non_exhaustive]
 pub struct Switch {
     /// Whether the venue moved to the box office.
     pub is_opening: bool,

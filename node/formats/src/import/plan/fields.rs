@@ -18,7 +18,6 @@ use crate::import::patch::{PatchTarget, PatchedPerformance};
 /// A field that an import changes, or one of a new performance's terms. Values are texts for display, and are empty if
 /// the field is not set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct ImportField {
     /// Name of the field, such as `ticket_limit` or `prices/stalls/child`.
     pub name: String,

@@ -16,7 +16,6 @@ pub struct ExportFolder<'f> {
 
 /// The state of one table.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct Progress<'p> {
     /// The path within the export.
     pub file: &'p str,

@@ -43,7 +43,6 @@ pub struct SellerExport<'e> {
 
 /// The totals of an export.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct ExportSummary {
     /// Orders of any status.
     pub orders: u64,
@@ -57,7 +56,6 @@ pub struct ExportSummary {
 
 /// Error returned when an export fails.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ExportError {
     /// A file cannot be written.
     #[error("cannot write {file}: {source}")]

@@ -41,7 +41,6 @@ impl Edit {
 
 /// The settings that a performance's replacement in another hall does not get.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct HallChangeLosses {
     /// Whether seats of the old hall are killed.
     pub has_kills: bool,

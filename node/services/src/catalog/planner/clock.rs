@@ -14,7 +14,6 @@ pub const DAY_MINUTES: Range<i64> =
 
 /// A hall and a local start time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Slot {
     /// The hall's id.
     pub hall: HallId,
@@ -34,7 +33,6 @@ impl Slot {
 
 /// Converts between Unix milliseconds and a venue's program days.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Clock {
     /// The venue's time zone.
     pub zone: TimeZone,

@@ -19,7 +19,6 @@ const SUGGESTED_MINUTES: Range<i64> = 12 * 60..24 * 60;
 const STEP_MINUTES: usize = 5;
 
 /// A performance in the planner.
-#[non_exhaustive]
 pub struct Entry {
     /// Unless it is the seller's own, only its hall and times may be shown.
     pub performance: Arc<Performance>,

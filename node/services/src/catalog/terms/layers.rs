@@ -25,7 +25,6 @@ use crate::{Problem, RequestContext, kinds, organizations};
 
 /// The creation, replacement or deletion of a layer.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct LayerChange {
     /// The seller whose layer changes.
     pub organization: OrganizationId,

@@ -32,7 +32,6 @@ const UPDATE_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// The effect of a change. The counts cover all unfinished performances at the caller's venues.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct TermsReport {
     /// The layer's version after a saved change; otherwise 0.
     pub version: u64,
@@ -50,7 +49,6 @@ pub struct TermsReport {
 
 /// A performance whose terms differ from the inherited ones.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct AffectedPerformance {
     /// The performance with its current terms.
     pub performance: Arc<Performance>,
@@ -64,7 +62,6 @@ pub struct AffectedPerformance {
 
 /// Selects the performances that a report lists.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct ReportPage {
     /// The previous page's [`TermsReport::next`].
     pub after: Option<PerformanceId>,

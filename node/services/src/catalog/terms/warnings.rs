@@ -33,7 +33,6 @@ const OTHER_CURRENCY_SCALE: i64 = 50_000;
 
 /// A rule that can never apply, or an implausible value.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TermsWarning {
     /// A stable identifier, such as `tier-ended`.
     pub code: &'static str,

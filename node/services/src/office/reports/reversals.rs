@@ -7,7 +7,6 @@ use marquee_ledger::{FatalError, Order, TillId};
 
 /// The amounts that a till took back or paid out, in minor units.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Reversals {
     /// The price of the tickets and cards that were returned, but not exchanged, in the session that sold them.
     pub voided: i64,

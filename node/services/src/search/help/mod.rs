@@ -51,7 +51,6 @@ pub struct HelpArticle {
 }
 
 /// A translated paragraph.
-#[non_exhaustive]
 pub struct TranslatedParagraph {
     /// The text, split around its link.
     pub words: LinkedText,

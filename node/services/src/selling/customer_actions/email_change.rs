@@ -50,7 +50,6 @@ pub struct EmailToken {
 
 /// The result of entering a code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum EmailConfirmation {
     /// The customer has the new e-mail address.
     Confirmed,

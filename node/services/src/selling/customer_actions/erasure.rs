@@ -22,7 +22,6 @@ use crate::selling::waitlist_offers::erase_selected_entries;
 use crate::{Problem, RequestContext, kinds};
 
 /// The effects of an erasure.
-#[non_exhaustive]
 pub struct ErasureReview {
     /// The customer with the records to erase.
     pub customer: CustomerProfile,

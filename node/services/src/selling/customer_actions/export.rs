@@ -14,7 +14,6 @@ use crate::selling::remote_records::RemoteRecords;
 use crate::{Problem, RequestContext};
 
 /// A customer's data. The stored records contain secrets and other payers, which must not be rendered.
-#[non_exhaustive]
 pub struct CustomerExport {
     /// The customer with their records.
     pub customer: CustomerProfile,

@@ -42,7 +42,6 @@ use crate::{Problem, RequestContext, kinds};
 
 /// The fields that staff correct. `None` keeps a field.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct CustomerEdit {
     /// The corrected name.
     pub name: Option<String>,

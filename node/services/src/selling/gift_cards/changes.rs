@@ -18,7 +18,6 @@ use crate::{Problem, RequestContext, datetime};
 /// A change to a card.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum CardChange {
     /// Stops the card from paying.
     Block,
@@ -38,7 +37,6 @@ pub enum CardChange {
 
 /// The values that some changes require. Amounts are in minor units.
 #[derive(Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CardChangeValues {
     /// The balance that the caller saw, for a correction or payout.
     pub expected_balance: Option<i64>,

@@ -16,7 +16,6 @@ use crate::{Problem, RequestContext};
 
 /// The state of an import after one request. An index refers to the imported rows.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct CardImport {
     /// The number of cards that remain to be added.
     pub new: usize,

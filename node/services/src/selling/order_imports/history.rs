@@ -24,7 +24,6 @@ const RESUMABLE_IMPORTS: usize = 50;
 
 /// An import of sold tickets.
 #[derive(Debug, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct OrderImportSummary {
     /// Unique id of the import.
     #[schema(value_type = String)]

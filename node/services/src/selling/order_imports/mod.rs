@@ -44,7 +44,6 @@ const NAME_CHARS_MAX: usize = 100;
 
 /// The options of [`import_orders`].
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct ImportOptions {
     /// The import's name in the list.
     pub name: String,
@@ -58,7 +57,6 @@ pub struct ImportOptions {
 
 /// The result of [`import_orders`].
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct ImportProgress {
     /// `None` if the call changed nothing.
     pub id: Option<ImportId>,

@@ -16,7 +16,6 @@ const LISTED_ERRORS_MAX: usize = 1_000;
 
 /// The number of rows by their result. Rows with errors are not included.
 #[derive(Debug, Clone, Copy, Default, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct OrderImportCounts {
     /// Tickets that remain to be imported.
     pub new: usize,

@@ -16,7 +16,6 @@ const LISTED_TICKETS_MAX: usize = 1_000;
 
 /// Valid tickets of earlier imports, for the file's performances, that match none of its readable rows.
 #[derive(Debug, Default, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct UnlistedTickets {
     /// Number of such tickets. They still admit.
     pub count: usize,
@@ -26,7 +25,6 @@ pub struct UnlistedTickets {
 
 /// An imported ticket that the file no longer lists.
 #[derive(Debug, Serialize, ToSchema)]
-#[non_exhaustive]
 pub struct UnlistedTicket {
     /// Id of its order in Marquee.
     pub order_id: String,

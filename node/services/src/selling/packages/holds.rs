@@ -14,7 +14,6 @@ use crate::{Problem, RequestContext};
 
 /// A buyer's choices for a package.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct PackageHoldInput {
     /// See [`PackageHoldRequest::dates`].
     pub dates: Vec<(PerformanceId, Selection)>,

@@ -12,7 +12,6 @@ use marquee_state::accounts::EmailAddress;
 
 /// The renewals of one e-mail address.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct SubscriberData {
     /// Each renewal with its package.
     pub renewals: Vec<(Package, Renewal)>,

@@ -17,7 +17,6 @@ use crate::{Problem, RequestContext};
 /// A change to a promo code. An omitted field keeps its value, and `null` removes a limit or a time.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct PromoCodePatch {
     /// Whether buyers can use the code.
     pub active: Option<bool>,

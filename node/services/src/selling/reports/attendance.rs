@@ -26,7 +26,6 @@ const DAY_MS: u64 = 86_400_000;
 
 /// The attendance of the performances that have started or have admitted somebody, latest first.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct AttendanceReport {
     /// One row per performance.
     pub rows: Vec<PerformanceAttendance>,
@@ -38,7 +37,6 @@ pub struct AttendanceReport {
 
 /// The attendance of one performance.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct PerformanceAttendance {
     /// The performance.
     pub performance: Arc<Performance>,

@@ -20,7 +20,6 @@ pub const ANY_PACKAGE: &str = "any";
 /// The filters in a query string. An empty value is no filter.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct AudienceParams {
     /// Only customers who have a valid ticket for this event, also as part of a season ticket.
     pub event_id: Option<String>,
@@ -35,7 +34,6 @@ pub struct AudienceParams {
 /// The start of the list of withdrawals, in a query string.
 #[derive(Debug, Clone, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct WithdrawalParams {
     /// The earliest time in RFC 3339, or a day such as `2026-12-01`, which starts when it does at the first of your
     /// venues. Without it, all withdrawals are listed.

@@ -15,7 +15,6 @@ use crate::{Problem, kinds};
 
 /// The units of one add-on.
 #[derive(Debug, Clone, Copy, Default)]
-#[non_exhaustive]
 pub struct AddOnCount {
     /// Sold, and neither canceled nor moved elsewhere by an exchange.
     pub sold: u64,

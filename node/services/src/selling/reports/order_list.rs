@@ -41,7 +41,6 @@ pub const IMPORT_CHANNEL: &str = "import";
 /// The filters in a query string. An empty value is no filter.
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-#[non_exhaustive]
 pub struct OrderListParams {
     /// A name, e-mail address, booking number, invoice number, transfer reference, or an imported order's number or barcode.
     pub q: Option<String>,

@@ -10,7 +10,6 @@ use crate::{NodeServices, Problem, RequestContext};
 
 /// The side of an order for which the caller wants to act.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ActingAs {
     /// Only the buyer may act.
     Buyer,

@@ -153,7 +153,6 @@ pub async fn refund(
 
 /// A refund that cancels no ticket.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct RefundInput {
     /// Minor units. Defaults to all that is refundable.
     pub amount: Option<i64>,
@@ -213,7 +212,6 @@ pub async fn refund_order(
 
 /// A change of an order's buyer by staff. Fields that are `None` keep their values.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct BuyerEdit {
     /// The name on the tickets.
     pub name: Option<String>,

@@ -16,7 +16,6 @@ use crate::selling::remote_records::RemoteRecords;
 use crate::{NodeServices, Problem, RequestContext, kinds};
 
 /// A ticket whose name the buyer or staff can change now.
-#[non_exhaustive]
 pub struct NameableTicket {
     /// The ticket's index in its order.
     pub index: u8,

@@ -145,7 +145,6 @@ pub fn validate_settlement_reason(action: DebtAction, reason: &str) -> Result<St
 
 /// A list of a venue's orders that need the organizer's attention.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum BalanceList {
     /// Orders with an unpaid invoice, an awaited bank transfer, an owed refund or a balance from a chargeback.
     Open,

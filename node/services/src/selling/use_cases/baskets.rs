@@ -13,7 +13,6 @@ use crate::selling::baskets::{about_hold, basket_limit};
 use crate::{Problem, RequestContext, kinds};
 
 /// A hold to order with others.
-#[non_exhaustive]
 pub struct BasketItem {
     /// Unique id of the hold.
     pub hold: HoldId,

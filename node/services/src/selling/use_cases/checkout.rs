@@ -26,7 +26,6 @@ pub const PAYMENT_METHOD_BYTES_MAX: usize = 200;
 
 /// The buyer's input at checkout.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct OrderInput {
     /// The buyer. An exchange keeps its buyer and needs none.
     pub contact: Contact,

@@ -24,7 +24,6 @@ const HAS_ACCOUNT: &str = "this data belongs to an account; delete the account t
 
 /// The result of erasing a person from a purchase.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct ErasureReport {
     /// The reason why an order or an invoice still names the person.
     pub obstacle: Option<ErasureObstacle>,

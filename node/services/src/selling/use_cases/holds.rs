@@ -32,7 +32,6 @@ pub async fn place_hold(
 
 /// The choices for an exchange, apart from the new seats.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct ExchangeInput {
     /// Defaults to all valid tickets that were not transferred.
     pub tickets: Option<Vec<TicketId>>,

@@ -24,7 +24,6 @@ use crate::{NodeServices, Problem, RequestContext, kinds};
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = WaitlistPartyForm)]
-#[non_exhaustive]
 pub struct PartyRequest {
     /// Number of seats, from 1 to 10.
     #[schema(example = 4)]

@@ -9,7 +9,6 @@ use crate::selling::SalesService;
 use crate::selling::remote_records::RemoteRecords;
 
 /// The current state of a series pass.
-#[non_exhaustive]
 pub struct SeriesPass {
     /// The order for the next performance to which the barcode admits, or for the last one once all are over.
     pub order: Order,

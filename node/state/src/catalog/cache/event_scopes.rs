@@ -17,7 +17,6 @@ use crate::catalog::presentation::ImageRole;
 
 /// An indexed set of events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum EventScope {
     /// The whole catalog.
     All,

@@ -31,7 +31,6 @@ pub struct CatalogUsage {
 
 /// The part of an account's catalog data that belongs to past seasons.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PastUsage {
     /// Number of events. An event without performances is never past.
     pub events: u64,

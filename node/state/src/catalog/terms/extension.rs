@@ -17,7 +17,6 @@ use crate::catalog::validation::CONCESSIONS_MAX;
 /// written, moved and published together.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 5)]
-#[non_exhaustive]
 pub struct RecordExtension {
     /// An event's terms.
     pub layer: Option<Arc<TermsLayer>>,
@@ -54,7 +53,6 @@ pub struct RecordExtension {
 /// A performance's own input to the resolver.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 3)]
-#[non_exhaustive]
 pub struct Inheritance {
     /// The chosen price list.
     pub price_list: ListChoice,

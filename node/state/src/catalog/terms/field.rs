@@ -4,7 +4,6 @@ use crate::catalog::rules::RuleChange;
 
 /// A part of the terms that is inherited as a whole. Prices and hidden ticket types are inherited one by one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum TermsField {
     /// The currency of all amounts.
     Currency,

@@ -29,7 +29,6 @@ const PROGRAM_DAY_START_MINUTE: u16 = program_day::START_HOUR as u16 * 60;
 
 /// Identifies one of an organization's layers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum TermsScope {
     /// All of its performances.
     #[stored(since = 17)]
@@ -48,7 +47,6 @@ pub enum TermsScope {
 /// The terms of one [`TermsScope`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 6)]
-#[non_exhaustive]
 pub struct TermsLayer {
     /// Grows with each change, by any amount. It is 0 for a layer that is not stored.
     pub version: u64,
@@ -66,7 +64,6 @@ pub struct TermsLayer {
 
 /// The price list of an event or performance. Its text form is `auto`, `none` or the list's id.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum ListChoice {
     /// The event's choice, or else the most specific automatic list.
     #[default]
@@ -83,7 +80,6 @@ pub enum ListChoice {
 /// The performances that a price list is for. An empty condition holds for all. Only `venues` limits a chosen list.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 4)]
-#[non_exhaustive]
 pub struct ListConditions {
     /// The performance is at one of these venues.
     pub venues: BTreeSet<VenueId>,
@@ -102,7 +98,6 @@ pub struct ListConditions {
 
 /// The reason why an organization cannot store a layer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Stored, Deserialize, thiserror::Error)]
-#[non_exhaustive]
 pub enum TermsRefusal {
     /// The layer has changed, and now has this version.
     #[error("the current version is {0}")]

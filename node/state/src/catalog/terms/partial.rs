@@ -22,7 +22,6 @@ use crate::catalog::validation::PRICE_MAX;
 /// and omit the tickets that are not sold.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 11)]
-#[non_exhaustive]
 pub struct PartialTerms {
     /// The currency of the amounts in these terms.
     pub currency: Option<Currency>,
@@ -56,7 +55,6 @@ pub struct PartialTerms {
 /// A price in [`PartialTerms`].
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 17, fields = 3)]
-#[non_exhaustive]
 pub struct TermsPrice {
     /// Key of a price category, or `None` for every category that these terms do not name.
     pub category: Option<String>,

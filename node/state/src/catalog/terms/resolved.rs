@@ -13,7 +13,6 @@ use crate::catalog::validation::{FieldFault, FieldFaults, validate_terms};
 
 /// The origin of a value. A later variant replaces an earlier one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum TermsSource {
     /// The platform's defaults.
     Default,

@@ -9,7 +9,6 @@ pub const NAME_DEADLINE_HOURS_MAX: u16 = 8_760;
 /// Restricts buyers and ticket holders. Staff can always correct names and transfer tickets.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Stored, Deserialize)]
 #[stored(since = 22, fields = 3)]
-#[non_exhaustive]
 pub struct TicketPolicy {
     /// Whether the shop's checkout requires a name for each ticket.
     pub asks_for_names: bool,

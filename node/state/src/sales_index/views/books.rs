@@ -37,7 +37,6 @@ const SLOT_BYTES: usize = 4;
 
 /// The sums of some journal rows in one currency.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct FigureSums {
     /// Currency of the sums.
     pub currency: Currency,

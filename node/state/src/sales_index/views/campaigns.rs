@@ -21,7 +21,6 @@ pub(super) const PREFIX_BYTES: usize = 21;
 
 /// The orders that a campaign report covers.
 #[derive(Debug, Clone, Copy, Stored, Deserialize)]
-#[non_exhaustive]
 pub enum CampaignSubject {
     /// The orders of all events.
     #[stored(since = 18)]
@@ -37,7 +36,6 @@ pub enum CampaignSubject {
 /// Identifies a row of a campaign report. A missing value is empty.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Stored, Deserialize)]
 #[stored(since = 18, fields = 4)]
-#[non_exhaustive]
 pub struct CampaignKey {
     /// The currency of the sales.
     pub currency: Currency,

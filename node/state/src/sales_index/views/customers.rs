@@ -26,7 +26,6 @@ const ENDS_MARKER: u8 = 2;
 
 /// A customer's purchases in one currency.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct CustomerSums {
     /// The currency of `net_spend`.
     pub currency: Currency,

@@ -8,7 +8,6 @@ use crate::sales_index::{Direction, KeyRange, SalesIndex, Scope, View, bytes_at,
 
 /// An order whose payment is disputed.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub struct OpenDispute {
     /// The order that the payment belongs to.
     pub order: OrderId,

@@ -17,7 +17,6 @@ const SEPARATOR: u8 = 0xff;
 
 /// The orders that a query covers.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum Subject {
     /// The orders of a performance.
     Performance(PerformanceId),

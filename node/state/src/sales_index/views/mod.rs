@@ -30,7 +30,6 @@ pub(super) const FORMAT: [u8; 3] = [7, char::UNICODE_VERSION.0, char::UNICODE_VE
 /// The first byte of a view's keys. The values below 3 are the index's own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-#[non_exhaustive]
 pub enum View {
     /// Orders by time.
     Orders = 10,

@@ -19,7 +19,6 @@ use crate::sales_index::{Direction, IndexRows, KeyRange, SalesIndex, Scope, View
 
 /// People who are posted under their terms.
 #[derive(Debug, Clone, Copy)]
-#[non_exhaustive]
 pub enum NameList {
     /// The people in the orders of a seller at a venue, without the terms of their e-mail addresses.
     Orders(Scope),
@@ -31,7 +30,6 @@ pub enum NameList {
 
 /// A posting of a [`NameList`].
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct NameEntry {
     /// The id of the order, renewal or customer.
     pub id: u128,

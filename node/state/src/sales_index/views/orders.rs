@@ -51,7 +51,6 @@ pub fn split_recency(bytes: &Recency) -> (u64, OrderId) {
 
 /// The orders that have one property.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum OrderList {
     /// The orders of a sales channel.
     Channel(Channel),

@@ -37,7 +37,6 @@ pub(super) const SUMS_MARKER: u8 = 0;
 
 /// A buyer, ticket holder, attendee, recipient of a transfer or addressee of a bill.
 #[derive(Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Person {
     /// The folded name. May be empty.
     pub name: String,
@@ -102,7 +101,6 @@ impl Person {
 
 /// A row of [`View::Terms`].
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Posting {
     /// The term, followed by a zero byte.
     pub term: Vec<u8>,
