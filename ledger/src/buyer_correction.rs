@@ -8,7 +8,7 @@ use crate::refusal::Refusal;
 use crate::rules::Prohibition;
 
 /// Maximum number of corrections per order.
-pub const MAX_BUYER_CORRECTIONS: usize = 2;
+pub(crate) const MAX_BUYER_CORRECTIONS: usize = 2;
 /// Time after an order is placed during which its buyer can correct it, in milliseconds.
 pub const BUYER_CORRECTION_WINDOW_MS: u64 = 3_600_000;
 

@@ -8,7 +8,7 @@ use crate::ids::{AccountId, PerformanceId};
 use crate::order::{Buyer, Order};
 
 /// The [gateway](crate::command::PaymentChoice::gateway) of a complimentary order. It is never called.
-pub const COMP_GATEWAY: &str = "comp";
+pub(crate) const COMP_GATEWAY: &str = "comp";
 
 /// Arguments of [`Command::IssueComps`](crate::Command::IssueComps).
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -17,7 +17,7 @@ pub const MAX_BUYER_CHANGES: usize = 50;
 pub const MAX_REMARKS_FOR_TRANSFERS: usize = 1_000;
 /// Number of remarks at which an order starts to reject reprints, door notes and invoice payments. It is higher
 /// than the limit for transfers, so that ticket holders cannot lock staff out.
-pub const MAX_REMARKS: usize = 2_000;
+pub(crate) const MAX_REMARKS: usize = 2_000;
 
 /// The person or system that changed an order.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -64,7 +64,7 @@ pub const CARD_CONFIRMATION: Level = Level(16);
 pub const OPEN_CARDS: Level = Level(17);
 
 /// From this feature level on, the documents of an older purchase are corrected together with its journal rows.
-pub const CONVERTED_DOCUMENTS: Level = Level(17);
+pub(crate) const CONVERTED_DOCUMENTS: Level = Level(17);
 
 /// From this feature level on, a branch's void is journaled with the tenders and the rounding of its receipt.
 pub const EXACT_VOIDS: Level = Level(17);
@@ -140,13 +140,13 @@ pub const WAIVED_BUDGETS: Level = Level(19);
 
 /// From this feature level on, a lost cancellation also ends the tickets of an exchange that was priced before the
 /// rollback and completed after it.
-pub const LATE_EXCHANGES: Level = Level(19);
+pub(crate) const LATE_EXCHANGES: Level = Level(19);
 
 /// From this feature level on, a balance that a recovered refund left prevents an exchange.
-pub const RECOVERED_BALANCES: Level = Level(19);
+pub(crate) const RECOVERED_BALANCES: Level = Level(19);
 
 /// From this feature level on, the tax of a till's refund is stored only if it covers the whole refund.
-pub const WHOLE_REFUND_TAX: Level = Level(19);
+pub(crate) const WHOLE_REFUND_TAX: Level = Level(19);
 
 /// From this feature level on, an exchange refunds the add-ons that it leaves without a ticket. Canceling a performance
 /// refunds those that an earlier exchange left.
@@ -154,7 +154,7 @@ pub const STRANDED_ADD_ONS: Level = Level(19);
 
 /// From this feature level on, a refund names the extras that a chargeback canceled for good. A recovery does not charge
 /// the fee for extras that stay sold to a ticket that was refunded in full.
-pub const RECOVERED_EXTRAS: Level = Level(19);
+pub(crate) const RECOVERED_EXTRAS: Level = Level(19);
 
 /// From this feature level on, a refund can name lines and starts with the payments that paid for them. A recorded payment
 /// can be reversed, a till can settle a balance, and an exchange's price includes all add-ons that it moves or ends.
@@ -184,10 +184,10 @@ pub const CUSTOMERS: Level = Level(22);
 
 /// From this feature level on, a payment link can cover a till's basket, and each attempt to pay a link has its own
 /// secret.
-pub const BASKET_LINKS: Level = Level(21);
+pub(crate) const BASKET_LINKS: Level = Level(21);
 
 /// From this feature level on, a till's basket records when its terminal payment was confirmed.
-pub const CONFIRMATION_TIMES: Level = Level(21);
+pub(crate) const CONFIRMATION_TIMES: Level = Level(21);
 
 /// From this feature level on, staff can correct, pay out and extend cards, and erasure covers the reasons in their history.
 pub const CARD_CORRECTIONS: Level = Level(21);
@@ -202,7 +202,7 @@ pub const SUBSCRIBER_MOVES: Level = Level(21);
 pub const EXCHANGE_LINKS: Level = Level(21);
 
 /// From this feature level on, a till's return records the earlier refunds that it pays out.
-pub const OWED_PAYOUTS: Level = Level(21);
+pub(crate) const OWED_PAYOUTS: Level = Level(21);
 
 /// From this feature level on, merging a box office and adopting from a backup check seats alike, and a subscriber's kept
 /// seats count as free for their own order. Tills accept cards while online sales are paused.

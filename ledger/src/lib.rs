@@ -144,7 +144,8 @@ pub mod waiting_room;
 pub mod waitlist;
 
 pub use apply::{HoldPreview, Ledger, LedgerEntry, Options};
-pub use booking_number::{BookingNumber, NotABookingNumber};
+pub use booking_number::BookingNumber;
+pub(crate) use booking_number::NotABookingNumber;
 pub use change::Change;
 pub use command::{Answer, Command, Outcome, Request, RequestKey};
 pub use error::FatalError;

@@ -389,7 +389,7 @@ impl RefundStatus {
 
     /// Returns whether the refund of an online payment is owed, but the gateway is not working on it.
     #[must_use]
-    pub const fn is_unsent(&self) -> bool {
+    pub(crate) const fn is_unsent(&self) -> bool {
         matches!(self, Self::Held | Self::Unpaid { .. })
     }
 
@@ -539,7 +539,7 @@ impl Order {
     /// Returns the buyer's refund share at `now_ms`, in basis points. The order needs its
     /// [current deadlines](Self::with_current_deadlines).
     #[must_use]
-    pub const fn refund_share_at(&self, now_ms: u64) -> u16 {
+    pub(crate) const fn refund_share_at(&self, now_ms: u64) -> u16 {
         if now_ms < self.whole_until_ms { 10_000 } else { self.refund_policy.share_basis_points }
     }
 

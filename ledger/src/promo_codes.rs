@@ -35,7 +35,7 @@ pub const MAX_CODES_PER_COMMAND: usize = 1_000;
 /// Maximum number of limited codes per event and venue.
 pub const MAX_LIMITED_CODES: usize = 20_000;
 /// Maximum number of unlimited codes per event. Every venue and branch stores them in one record.
-pub const MAX_UNLIMITED_CODES: usize = 200;
+pub(crate) const MAX_UNLIMITED_CODES: usize = 200;
 /// Maximum number of concessions that a code lists.
 pub const MAX_CODE_CONCESSIONS: usize = 20;
 /// Maximum number of characters in a code's concession key or kill reason.
@@ -548,7 +548,7 @@ impl From<PromoRefusal> for Refusal {
 #[allow(clippy::missing_errors_doc, reason = "every query fails only on a storage error or a corrupt record")]
 impl Reader<'_> {
     /// Returns the events that have or had codes under a partition.
-    pub fn events_with_codes(&self, partition: u32) -> Result<Vec<EventId>, FatalError> {
+    pub(crate) fn events_with_codes(&self, partition: u32) -> Result<Vec<EventId>, FatalError> {
         let scope = group_scope(partition);
         let events =
             self.with_office_table(|rows| rows.items_down_from::<EventCodes>(scope, u128::MAX, usize::MAX))?;

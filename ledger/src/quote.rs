@@ -3,7 +3,7 @@
 //! Quote a refund with [`PurchaseView`](crate::commerce::PurchaseView). [`refund_quote`] and [`full_refund_quote`] are the
 //! rules below feature level 15, which see only one order.
 
-pub use crate::apply::legacy::quotes::{full_refund_quote, refund_quote};
+pub(crate) use crate::apply::legacy::quotes::{full_refund_quote, refund_quote};
 use crate::command::PricedSeat;
 use crate::order::Order;
 use crate::refusal::Refusal;
@@ -82,7 +82,7 @@ impl Order {
     /// Extends the cancellation deadlines if the performance was rescheduled after the purchase. The result is
     /// never stored.
     #[must_use]
-    pub fn with_current_deadlines(mut self, terms: &Terms) -> Self {
+    pub(crate) fn with_current_deadlines(mut self, terms: &Terms) -> Self {
         let until_ms = self.cancel_until_ms.max(terms.cancel_until_ms(self.refund_policy));
         self.whole_until_ms = self.rescheduling(terms).map_or(0, |moved| moved.whole_until_ms);
         self.cancel_until_ms = until_ms.max(self.whole_until_ms);

@@ -349,7 +349,7 @@ impl Order {
     ///
     /// # Errors
     /// Returns the first rule that forbids the refund.
-    pub fn permits_refund(&self, party: Party) -> Result<(), Prohibition> {
+    pub(crate) fn permits_refund(&self, party: Party) -> Result<(), Prohibition> {
         // A refund depends on the payment, which all tickets share.
         self.permits(Action::Refund, party, 0, false)
     }

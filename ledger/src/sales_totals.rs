@@ -191,7 +191,7 @@ impl SalesTotals {
     /// Returns a copy with the order totals reset for a recount. View and hold counts are kept, because they
     /// cannot be recomputed.
     #[must_use]
-    pub fn reset_for_recount(&self, clock: UtcOffsets) -> Self {
+    pub(crate) fn reset_for_recount(&self, clock: UtcOffsets) -> Self {
         Self {
             holds: self.holds,
             views: self.views,

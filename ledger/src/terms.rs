@@ -224,7 +224,7 @@ impl Terms {
 impl RefundPolicy {
     /// Returns the refunded share of `amount`, in whole minor units.
     #[must_use]
-    pub fn refunded_amount(&self, amount: i64) -> i64 {
+    pub(crate) fn refunded_amount(&self, amount: i64) -> i64 {
         // Compute in `i128` to avoid overflow.
         let share = i128::from(amount) * i128::from(self.share_basis_points.min(10_000));
         (if self.halves_up { share + 5_000 } else { share } / 10_000) as i64

@@ -28,7 +28,7 @@ use crate::{levels, rollback};
 /// Maximum number of people in a party.
 pub const PARTY_SIZE_MAX: u8 = 10;
 /// Maximum number of waiting parties per performance.
-pub const WAITING_PARTIES_MAX: u32 = 10_000;
+pub(crate) const WAITING_PARTIES_MAX: u32 = 10_000;
 /// Maximum number of parties that one [`WaitlistCommand::Close`] deletes, from feature level 16 on.
 pub const CLOSED_PARTIES_MAX: u32 = 100;
 /// Maximum number of lists examined and entries served or skipped after one command.

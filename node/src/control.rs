@@ -38,9 +38,9 @@ use crate::node::backup_source;
 use crate::{backup, node, recovery};
 
 /// Path that streams a backup.
-pub const BACKUP_ROUTE: &str = "/backup";
+pub(crate) const BACKUP_ROUTE: &str = "/backup";
 /// Path that confirms the system clock.
-pub const CONFIRM_CLOCK_ROUTE: &str = "/clock/confirm";
+pub(crate) const CONFIRM_CLOCK_ROUTE: &str = "/clock/confirm";
 /// Path that confirms that a restored node replaces the old cluster.
 pub(crate) const CONFIRM_RESTORE_ROUTE: &str = "/restore/confirm";
 /// Path that returns the node's [`Diagnostics`].

@@ -51,8 +51,9 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 pub use self::assignments::{ReplicaAssignments, ReplicaHost};
-pub use self::feeds::{AvailabilityChanges, run_availability_feed, run_state_feed};
-pub use self::leadership::run_leadership_worker;
+pub use self::feeds::AvailabilityChanges;
+pub(crate) use self::feeds::{run_availability_feed, run_state_feed};
+pub(crate) use self::leadership::run_leadership_worker;
 use self::router::pending_router;
 pub use self::workers::GroupWorkers;
 
@@ -356,7 +357,7 @@ impl GroupManager {
     /// Starts the background tasks that adapt the Raft timeouts, detect dead leaders, and open and close
     /// replicas. A replica is opened when the cluster directory assigns its group to this node, or when a peer
     /// sends a Raft message for that group.
-    pub fn watch_assignments(self: &Arc<Self>, net: &Arc<ClusterNetwork>) {
+    pub(crate) fn watch_assignments(self: &Arc<Self>, net: &Arc<ClusterNetwork>) {
         let servers = Arc::clone(&self.servers);
         let homes = move || servers.all().into_iter().map(|server| server.app.replica.clone()).collect();
         let (worker, paced) =

@@ -50,7 +50,8 @@ pub use {marquee_formats as formats, marquee_payments as payments, marquee_print
 
 /// Account state and services.
 pub mod accounts {
-    pub use marquee_services::accounts::{self as service, AccountService, create_account, finish_deletions};
+    pub use marquee_services::accounts::{self as service, create_account};
+    pub(crate) use marquee_services::accounts::{AccountService, finish_deletions};
     pub use marquee_state::accounts::*;
 }
 

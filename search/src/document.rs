@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use crate::places::{Address, Point};
 
 /// Maximum number of start times per document. The earliest are kept.
-pub const START_TIMES_MAX: usize = 4_096;
+pub(crate) const START_TIMES_MAX: usize = 4_096;
 
 /// Maximum length of a title or name, in characters.
 pub(crate) const NAME_CHARS_MAX: usize = 300;
@@ -95,7 +95,7 @@ kinds! {
 
 impl Kind {
     /// Iterates over the kinds that belong to a class, such as all event kinds.
-    pub fn all_in_class(class: EntityClass) -> impl Iterator<Item = Self> + Clone {
+    pub(crate) fn all_in_class(class: EntityClass) -> impl Iterator<Item = Self> + Clone {
         Self::ALL.iter().copied().filter(move |kind| kind.class() == class)
     }
 
@@ -317,12 +317,12 @@ impl Rating {
     /// The rating assumed for an unrated object.
     pub const PRIOR_MEAN: f64 = 3.5;
     /// Weight of the assumed rating, as a number of ratings.
-    pub const PRIOR_COUNT: f64 = 10.0;
+    pub(crate) const PRIOR_COUNT: f64 = 10.0;
 
     /// Returns the mean after adding [`PRIOR_COUNT`](Self::PRIOR_COUNT) ratings of
     /// [`PRIOR_MEAN`](Self::PRIOR_MEAN), which limits the influence of a few ratings.
     #[must_use]
-    pub fn bayesian_mean(self) -> f64 {
+    pub(crate) fn bayesian_mean(self) -> f64 {
         if self.count == 0 || !self.mean.is_finite() {
             return Self::PRIOR_MEAN;
         }

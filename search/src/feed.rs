@@ -57,7 +57,7 @@ pub struct Interests {
 impl Interests {
     /// Returns whether the user has no preferred kinds or genres and follows nothing.
     #[must_use]
-    pub fn has_no_preferences(&self) -> bool {
+    pub(crate) fn has_no_preferences(&self) -> bool {
         self.kinds.is_empty() && self.genres.is_empty() && self.people.is_empty() && self.venues.is_empty()
     }
 }

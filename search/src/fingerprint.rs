@@ -20,7 +20,7 @@ impl Document {
 
     /// Like [`fingerprint`](Self::fingerprint), for a document that is indexed with late sales.
     #[must_use]
-    pub fn fingerprint_with(&self, late_sales: &[Range<Timestamp>]) -> u64 {
+    pub(crate) fn fingerprint_with(&self, late_sales: &[Range<Timestamp>]) -> u64 {
         self.fingerprint_extended(&DocumentExtension::of_late_sales(late_sales))
     }
 

@@ -8,7 +8,7 @@ use crate::fold::fold;
 use crate::general_words::is_general_word;
 
 /// Maximum number of query words. Further words are ignored to bound the cost of a query.
-pub const QUERY_WORDS_MAX: usize = 16;
+pub(crate) const QUERY_WORDS_MAX: usize = 16;
 
 /// The searchable words of an object.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]

@@ -48,7 +48,7 @@ impl Index {
     ///
     /// # Errors
     /// See [`search`](Self::search).
-    pub fn search_among(
+    pub(crate) fn search_among(
         &self,
         events: Option<&[u128]>,
         query: &Query,

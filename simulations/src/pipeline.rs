@@ -55,7 +55,7 @@ impl Pipeline {
     ///
     /// # Errors
     /// Fails if the storage cannot be opened.
-    pub async fn with_store(
+    pub(crate) async fn with_store(
         store: Store,
         node: NodeId,
         network: Arc<GroupNetwork>,

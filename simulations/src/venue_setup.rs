@@ -14,7 +14,7 @@ const SEATS_PER_ROW: u32 = 50;
 /// Rows in a section.
 const ROWS_PER_SECTION: u32 = 40;
 /// Maximum number of seats in a hall.
-pub const SEATS_MAX: u32 = 120_000;
+pub(crate) const SEATS_MAX: u32 = 120_000;
 /// Day of the first performance; far enough ahead that it is on sale whenever this runs.
 const FIRST_DAY: Date = date(2099, 1, 1);
 

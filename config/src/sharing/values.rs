@@ -166,7 +166,7 @@ impl SharedSettings {
 
     /// Returns whether `other` selects the same kind of payment gateway.
     #[must_use]
-    pub fn has_same_gateway(&self, other: &Self) -> bool {
+    pub(crate) fn has_same_gateway(&self, other: &Self) -> bool {
         self.0.get(GATEWAY_KEY) == other.0.get(GATEWAY_KEY)
             || (self.is_default(GATEWAY_KEY) && other.is_default(GATEWAY_KEY))
     }

@@ -153,7 +153,7 @@ impl JournalRow {
 
     /// Returns the change in the gateway money that the operator holds for the seller. It is 0 for an older entry.
     #[must_use]
-    pub fn due_from_operator(&self) -> i64 {
+    pub(crate) fn due_from_operator(&self) -> i64 {
         let is_unconnected = self.order().is_some_and(|order| !order.is_connected);
         let is_held = |movement: &&Movement| {
             movement.tender == Tender::Operator || (movement.tender == Tender::Gateway && is_unconnected)

@@ -32,13 +32,13 @@ use crate::read::Reader;
 use crate::refusal::Refusal;
 
 /// Maximum number of one [person](crate::person)'s orders that may await a transfer at one venue.
-pub const MAX_OPEN_PER_ACCOUNT: usize = 3;
+pub(crate) const MAX_OPEN_PER_ACCOUNT: usize = 3;
 /// Maximum number of orders that may await a transfer at one venue. Each new one reads them all.
-pub const MAX_OPEN_PER_VENUE: usize = 5_000;
+pub(crate) const MAX_OPEN_PER_VENUE: usize = 5_000;
 /// Decline code of an order whose seats were released without the buyer's or the seller's request.
-pub const EXPIRED_CODE: &str = "transfer_expired";
+pub(crate) const EXPIRED_CODE: &str = "transfer_expired";
 /// Decline code of an order that the buyer or the seller withdrew.
-pub const WITHDRAWN_CODE: &str = "withdrawn";
+pub(crate) const WITHDRAWN_CODE: &str = "withdrawn";
 
 const DAY_MS: u64 = 86_400_000;
 /// A payment is due at least this long before the start, so that unpaid seats can still be sold.

@@ -122,7 +122,7 @@ impl Purchase {
 
     /// Returns the payment of the pass that paid for a ticket.
     #[must_use]
-    pub fn pass_payment(&self, ticket: TicketId) -> Option<&CardPayment> {
+    pub(crate) fn pass_payment(&self, ticket: TicketId) -> Option<&CardPayment> {
         self.card_payments.iter().find(|payment| payment.visits.iter().any(|visit| visit.ticket == ticket))
     }
 

@@ -39,7 +39,7 @@ pub const MAX_LISTED_RECORDS: usize = 100;
 /// Maximum number of customers that can be merged into one, and of a customer's other e-mail addresses.
 pub const MAX_MERGED: usize = 100;
 /// The number of codes that can be tried for a pending e-mail address.
-pub const EMAIL_CODE_ATTEMPTS: u8 = 5;
+pub(crate) const EMAIL_CODE_ATTEMPTS: u8 = 5;
 /// How long a pending e-mail address can be confirmed, in milliseconds: one week.
 pub const EMAIL_CODE_MS: u64 = 7 * 24 * 3_600_000;
 

@@ -128,7 +128,7 @@ impl Journal {
     /// Returns the caller-defined bytes stored with the last entry, or an empty slice if there is no entry
     /// yet.
     #[must_use]
-    pub fn memo(&self) -> &[u8] {
+    pub(crate) fn memo(&self) -> &[u8] {
         &self.memo
     }
 
@@ -212,7 +212,7 @@ impl Journal {
 
     /// Returns whether the current entry has no rows.
     #[must_use]
-    pub const fn is_entry_empty(&self) -> bool {
+    pub(crate) const fn is_entry_empty(&self) -> bool {
         self.chunks.is_empty()
     }
 

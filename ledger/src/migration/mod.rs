@@ -94,7 +94,8 @@ pub use foreign_ids::decode_for_venue;
 pub(crate) use foreign_ids::observe_decoded_id;
 use marquee_schema::Stored;
 pub(crate) use merge::ClaimRecord;
-pub use merge::{MergeStep, RemainingRecords, SEAT_CLAIMS_MAX, SeatClaim};
+pub use merge::{MergeStep, SEAT_CLAIMS_MAX, SeatClaim};
+pub(crate) use merge::RemainingRecords;
 pub use row_check::check_untrusted_batch;
 pub(crate) use rows::encode_order_for_transfer;
 pub use rows::{Blob, RowBatch, RowKey, RowUpdate, StoredAnswer, TableKind};
@@ -355,7 +356,7 @@ pub(crate) struct CleanupCursors {
 impl HandoverPoint {
     /// Returns whether the source created `order` after this handover point.
     #[must_use]
-    pub const fn is_before(self, order: OrderId) -> bool {
+    pub(crate) const fn is_before(self, order: OrderId) -> bool {
         order.counter() > self.counter & COUNTER_MAX
     }
 }

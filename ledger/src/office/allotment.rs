@@ -39,9 +39,9 @@ use crate::terms::{RefundPolicy, Terms};
 
 /// Maximum number of seats in an allotment. The list of unsold seats is rewritten on every sale, so it must
 /// stay small.
-pub const MAX_ALLOTMENT_SEATS: u32 = 2_500;
+pub(crate) const MAX_ALLOTMENT_SEATS: u32 = 2_500;
 /// Maximum number of branches per venue.
-pub const BRANCHES_MAX: usize = 100;
+pub(crate) const BRANCHES_MAX: usize = 100;
 
 /// The venue's record of a branch.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]
@@ -314,7 +314,7 @@ impl CounterSale {
 
     /// Builds the booked order for this sale.
     #[must_use]
-    pub fn to_order(&self, performance: PerformanceId, terms: &Terms) -> Order {
+    pub(crate) fn to_order(&self, performance: PerformanceId, terms: &Terms) -> Order {
         let (total, at_ms) = (self.total(), self.at_ms);
         let ticket = |place| Ticket::new(place, TicketStatus::Valid);
         // A reseller collects the money itself, so only a till's invoice is a receivable.

@@ -7,7 +7,7 @@ use crate::levels;
 use crate::terms::{HallOccupancy, Terms};
 
 /// Time between a performance's end and its default closing, in milliseconds. It allows for overruns.
-pub const CLOSING_AFTER_END_MS: u64 = 2 * 3_600_000;
+pub(crate) const CLOSING_AFTER_END_MS: u64 = 2 * 3_600_000;
 
 /// Returns the last moment at which a performance is sold at a till and, unless its admission rules set
 /// another time, admitted at the door. `level` is the feature level of the group that decides.

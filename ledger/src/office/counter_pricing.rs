@@ -128,7 +128,7 @@ pub(crate) fn at_configured_price(terms: &Terms, seat: &PricedSeat) -> Result<Pr
 
 impl Reader<'_> {
     /// Like [`quote_counter_sale_at_level`](Self::quote_counter_sale_at_level), at feature level 12.
-    pub fn quote_counter_sale(
+    pub(crate) fn quote_counter_sale(
         &self,
         office: OfficeId,
         query: &SaleQuery<'_>,
@@ -250,7 +250,7 @@ impl ReceiptLines {
     ///
     /// It ignores the rest of the purchase, which [`Reader::quote_till_return_at_level`] includes.
     #[must_use]
-    pub fn for_return(order: &Order, tickets: &[usize], increment: i64) -> Self {
+    pub(crate) fn for_return(order: &Order, tickets: &[usize], increment: i64) -> Self {
         let amount = order.counter_refund_amount(order.price_of(tickets));
         Self { amount, payments: order.till_payouts(amount, increment), ..Self::for_tickets(order, tickets) }
     }

@@ -18,14 +18,14 @@ use crate::order::Order;
 use crate::rules::{Action, Party, Prohibition};
 
 /// Maximum number of entries and exits stored per ticket. The first and the most recent ones are kept.
-pub const MAX_PASSAGES_PER_TICKET: usize = 64;
+pub(crate) const MAX_PASSAGES_PER_TICKET: usize = 64;
 /// Maximum number of scans that can be undone per ticket.
-pub const MAX_UNDONE_PER_TICKET: usize = 64;
+pub(crate) const MAX_UNDONE_PER_TICKET: usize = 64;
 /// Maximum number of entries that a rule may allow per day. A day's entries are counted from the stored
 /// passages, so they and their exits must fit into [`MAX_PASSAGES_PER_TICKET`].
-pub const MAX_ENTRIES_PER_DAY: u16 = 30;
+pub(crate) const MAX_ENTRIES_PER_DAY: u16 = 30;
 /// Upper bound of an open-ended range: JavaScript's largest safe integer.
-pub const NO_UPPER_BOUND: u64 = (1 << 53) - 1;
+pub(crate) const NO_UPPER_BOUND: u64 = (1 << 53) - 1;
 
 /// Admission rules for a performance or a venue.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

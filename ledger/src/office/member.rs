@@ -15,9 +15,9 @@ use crate::rules::Prohibition;
 pub const MEMBERS_MAX: usize = 1_000;
 /// Maximum number of access keys per member, one for each signed-in browser. A new sign-in beyond this evicts
 /// the oldest key.
-pub const MAX_KEYS_PER_MEMBER: usize = 8;
+pub(crate) const MAX_KEYS_PER_MEMBER: usize = 8;
 /// Lifetime of a clerk's sign-in, in milliseconds.
-pub const SIGN_IN_LIFETIME_MS: u64 = 24 * 3_600_000;
+pub(crate) const SIGN_IN_LIFETIME_MS: u64 = 24 * 3_600_000;
 /// Lifetime of an invitation, in milliseconds.
 pub const INVITATION_LIFETIME_MS: u64 = 24 * 3_600_000;
 

@@ -86,7 +86,7 @@ impl Order {
     /// The card is refunded first, up to what it paid. The last cash payout also evens out earlier rounding, so the
     /// customer gets back exactly the cash that they paid, as far as `increment` allows.
     #[must_use]
-    pub fn till_payouts(&self, amount: i64, increment: i64) -> Vec<TillPayment> {
+    pub(crate) fn till_payouts(&self, amount: i64, increment: i64) -> Vec<TillPayment> {
         let plain = self.plain_till_payment();
         let held: PaymentTotals = self.till_payments().iter().chain(&plain).collect();
         let card = amount.min(held.card).max(0);

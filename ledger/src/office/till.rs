@@ -29,7 +29,7 @@ pub const COUNTER_GATEWAY: &str = "counter";
 /// Payment method of orders that a till or a reseller sold on invoice.
 pub const INVOICE_METHOD: &str = "invoice";
 /// Maximum number of unconfirmed card payments per till.
-pub const MAX_PENDING_CARD_PAYMENTS: usize = 20;
+pub(crate) const MAX_PENDING_CARD_PAYMENTS: usize = 20;
 /// Time after the start at which a performance closes if its end is unknown, in milliseconds. See
 /// [`default_closing_ms`](super::closing::default_closing_ms).
 pub const LATE_SALE_WINDOW_MS: u64 = 24 * 3_600_000;

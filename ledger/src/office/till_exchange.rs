@@ -222,7 +222,7 @@ impl PricedExchange {
 
 impl Reader<'_> {
     /// Like [`quote_till_return_at_level`](Self::quote_till_return_at_level), at feature level 12.
-    pub fn quote_till_return(
+    pub(crate) fn quote_till_return(
         &self,
         order: &Order,
         tickets: &[usize],
@@ -248,7 +248,7 @@ impl Reader<'_> {
     }
 
     /// Like [`quote_till_exchange_at_level`](Self::quote_till_exchange_at_level), at feature level 12.
-    pub fn quote_till_exchange(
+    pub(crate) fn quote_till_exchange(
         &self,
         order: Order,
         tickets: &[usize],

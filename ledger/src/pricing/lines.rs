@@ -255,7 +255,7 @@ impl Order {
     }
 
     /// Returns the lines that canceling the tickets at these indices would reverse.
-    pub fn lines_reversed_by<'o>(&'o self, tickets: &'o [usize]) -> impl Iterator<Item = &'o OrderLine> {
+    pub(crate) fn lines_reversed_by<'o>(&'o self, tickets: &'o [usize]) -> impl Iterator<Item = &'o OrderLine> {
         let is_last = self.is_ended_by(tickets);
         self.lines()
             .iter()
@@ -264,7 +264,7 @@ impl Order {
 
     /// Returns the amount that canceling the tickets at these indices would reverse.
     #[must_use]
-    pub fn price_of(&self, tickets: &[usize]) -> i64 {
+    pub(crate) fn price_of(&self, tickets: &[usize]) -> i64 {
         let prices =
             tickets.iter().filter_map(|index| self.tickets.get(*index)).map(|ticket| ticket.place.price);
         prices.sum::<i64>() + if self.is_ended_by(tickets) { self.extras() } else { 0 }
@@ -289,7 +289,7 @@ impl Order {
 
     /// Returns whether there are `tickets`, and the order has no valid ticket besides them.
     #[must_use]
-    pub fn is_ended_by(&self, tickets: &[usize]) -> bool {
+    pub(crate) fn is_ended_by(&self, tickets: &[usize]) -> bool {
         !tickets.is_empty() && self.valid_tickets().all(|(index, _ticket)| tickets.contains(&index))
     }
 }

@@ -30,7 +30,7 @@ impl Percent {
 
     /// Returns the net part of an amount that includes tax at this rate, rounded half up.
     #[must_use]
-    pub fn net_of(self, gross: i64) -> i64 {
+    pub(crate) fn net_of(self, gross: i64) -> i64 {
         scale(gross, Self::WHOLE.0.into(), self.with_whole(), 1)
     }
 

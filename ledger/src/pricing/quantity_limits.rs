@@ -53,7 +53,7 @@ impl QuantityLimits {
 
     /// Returns the limits of the tiers and add-ons that `rules` has.
     #[must_use]
-    pub fn for_rules(&self, rules: &SalesRules) -> Self {
+    pub(crate) fn for_rules(&self, rules: &SalesRules) -> Self {
         let mut limits = Self::default();
         for tier in &rules.tiers {
             limits.set_tier(&tier.name, self.tier(&tier.name));

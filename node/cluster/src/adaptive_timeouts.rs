@@ -65,7 +65,7 @@ impl RoundTripTracker {
 
     /// Replaces the default election timeout; see [`Timeouts::new`].
     #[must_use]
-    pub fn with_election_timeout(self, election_timeout: Duration) -> Self {
+    pub(crate) fn with_election_timeout(self, election_timeout: Duration) -> Self {
         Self { election_timeout: Mutex::new(election_timeout), ..self }
     }
 
@@ -118,7 +118,7 @@ impl RoundTripTracker {
 
     /// Returns timeouts that fit the measurements better than `than`, if there are any.
     #[must_use]
-    pub fn suggest_timeouts(&self, than: Timeouts, others: &[NodeId]) -> Option<Timeouts> {
+    pub(crate) fn suggest_timeouts(&self, than: Timeouts, others: &[NodeId]) -> Option<Timeouts> {
         let seen = self.seen.lock();
         // The heartbeat identifies the step even after the election timeout has changed.
         let step = round_trip_steps().find(|step| self.timeouts_for(*step).heartbeat == than.heartbeat);
@@ -140,7 +140,7 @@ impl RoundTripTracker {
     /// Returns the times to save: the shortest recent round trip to each peer, or else the previously saved
     /// value.
     #[must_use]
-    pub fn min_round_trips(&self) -> BTreeMap<NodeId, Duration> {
+    pub(crate) fn min_round_trips(&self) -> BTreeMap<NodeId, Duration> {
         let seen = self.seen.lock();
         let shortest = |(peer, looks): (&NodeId, &VecDeque<Duration>)| {
             let shortest = looks.iter().min().or_else(|| self.before.get(peer));

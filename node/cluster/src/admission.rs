@@ -76,7 +76,7 @@ pub fn admit_request(
 /// Returns whether a group's response to a query is trusted. This node signs the tickets in returned orders,
 /// so a box office may only return orders of its own venues.
 #[must_use]
-pub fn is_response_trusted(view: &DirectoryView, group: GroupId, found: &Found) -> bool {
+pub(crate) fn is_response_trusted(view: &DirectoryView, group: GroupId, found: &Found) -> bool {
     if let Found::PerformanceOrders(found) = found {
         return found.orders.iter().all(|order| is_order_trusted(view, group, order));
     }

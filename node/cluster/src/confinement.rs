@@ -216,7 +216,7 @@ impl OfficeCredentials {
 }
 
 /// Renews a confined box office's certificate periodically. Runs until dropped.
-pub async fn run_certificate_renewal(
+pub(crate) async fn run_certificate_renewal(
     net: Arc<ClusterNetwork>,
     views: Arc<SharedDirectoryView>,
     own: JoinKey,

@@ -251,7 +251,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the directory already belongs to a cluster or cannot be written.
-    pub fn recreate_cluster(
+    pub(crate) fn recreate_cluster(
         data_dir: &Path,
         cluster: &str,
         node: NodeId,
@@ -295,7 +295,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the directory already belongs to a cluster or cannot be written.
-    pub fn join_cluster_with(
+    pub(crate) fn join_cluster_with(
         data_dir: &Path,
         files: &SecretFiles,
         authority_pem: &str,
@@ -492,7 +492,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn increment_start_count(&self) -> Result<u64, MembershipFileError> {
+    pub(crate) fn increment_start_count(&self) -> Result<u64, MembershipFileError> {
         self.kept.lock().starts += 1;
         self.save()?;
         Ok(self.kept.lock().starts)
@@ -503,7 +503,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the certificate cannot be issued or written.
-    pub fn issue_startup_certificate(
+    pub(crate) fn issue_startup_certificate(
         &self,
         nonce: u64,
         lifetime: Duration,
@@ -521,7 +521,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn advance_start_number(&self) -> Result<Option<NodeStart>, MembershipFileError> {
+    pub(crate) fn advance_start_number(&self) -> Result<Option<NodeStart>, MembershipFileError> {
         let counted = self.kept.lock().start.as_mut().map(|last| {
             last.start.number += 1;
             last.start
@@ -534,7 +534,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn mark_start_seen(&self) -> Result<(), MembershipFileError> {
+    pub(crate) fn mark_start_seen(&self) -> Result<(), MembershipFileError> {
         if let Some(start) = &mut self.kept.lock().start {
             start.is_known = true;
         }
@@ -551,7 +551,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn save_peer_starts(&self, met: &BTreeMap<NodeId, NodeStart>) -> Result<(), MembershipFileError> {
+    pub(crate) fn save_peer_starts(&self, met: &BTreeMap<NodeId, NodeStart>) -> Result<(), MembershipFileError> {
         self.kept.lock().met = met.iter().map(|(node, start)| (node.0, *start)).collect();
         self.save()
     }
@@ -613,7 +613,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn save_peers(&self, peers: &[(NodeId, SocketAddr)]) -> Result<(), MembershipFileError> {
+    pub(crate) fn save_peers(&self, peers: &[(NodeId, SocketAddr)]) -> Result<(), MembershipFileError> {
         let peers: BTreeMap<_, _> = peers.iter().map(|(node, address)| (node.0, *address)).collect();
         {
             let mut kept = self.kept.lock();
@@ -627,7 +627,7 @@ impl ClusterMembership {
 
     /// Returns the stored round-trip times to peers.
     #[must_use]
-    pub fn round_trips(&self) -> BTreeMap<NodeId, Duration> {
+    pub(crate) fn round_trips(&self) -> BTreeMap<NodeId, Duration> {
         let kept = self.kept.lock();
         kept.round_trips_us.iter().map(|(node, took)| (NodeId(*node), Duration::from_micros(*took))).collect()
     }
@@ -636,7 +636,7 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn save_round_trips(&self, took: &BTreeMap<NodeId, Duration>) -> Result<(), MembershipFileError> {
+    pub(crate) fn save_round_trips(&self, took: &BTreeMap<NodeId, Duration>) -> Result<(), MembershipFileError> {
         let microseconds = |took: &Duration| u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         self.kept.lock().round_trips_us =
             took.iter().map(|(node, took)| (node.0, microseconds(took))).collect();

@@ -436,7 +436,7 @@ pub(crate) fn peer_addresses(replica: &Replica, node: NodeId) -> Vec<(NodeId, So
 
 /// Returns an idempotency key that only succeeds for the first request. Without it, feature level 1 would
 /// admit any later caller with the same token and node name.
-pub fn single_use_key(token: &TokenHash, name: &str) -> RequestKey {
+pub(crate) fn single_use_key(token: &TokenHash, name: &str) -> RequestKey {
     let mut id = [0; 16];
     blake3::Hasher::new().update(b"join").update(token).update(name.as_bytes()).finalize_xof().fill(&mut id);
     RequestKey { id: u128::from_le_bytes(id), body: u128::from_le_bytes(marquee_state::keys::random_bytes()) }

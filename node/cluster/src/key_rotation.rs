@@ -288,7 +288,7 @@ impl KeyRotation {
 }
 
 /// Lets other full nodes fetch a certificate chain and its key under `name`.
-pub fn offer_https_certificate(net: &ClusterNetwork, name: &'static str, pem: &[u8]) {
+pub(crate) fn offer_https_certificate(net: &ClusterNetwork, name: &'static str, pem: &[u8]) {
     set_https_certificate_offer(net, name, Some(pem));
 }
 

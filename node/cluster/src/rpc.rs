@@ -20,7 +20,7 @@ const PROTOCOL_VERSION: u8 = 1;
 
 /// A request with its target group and timeout.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Envelope {
+pub(crate) struct Envelope {
     /// The group whose leader should answer.
     pub group: GroupId,
     /// The sender's timeout, in milliseconds.
@@ -183,7 +183,7 @@ pub enum Reply {
 impl Reply {
     /// Returns whether more frames follow.
     #[must_use]
-    pub const fn has_more_frames(&self) -> bool {
+    pub(crate) const fn has_more_frames(&self) -> bool {
         match self {
             Self::Http(answer) => answer.is_open,
             Self::Seats => true,

@@ -24,7 +24,7 @@ use tokio::time::Instant;
 const MAX_FRAMES_IN_FLIGHT: usize = 256;
 
 /// A transport that delays traffic by the peer's region.
-pub struct DelayedTransport {
+pub(crate) struct DelayedTransport {
     near: Arc<dyn Transport>,
     views: Arc<SharedDirectoryView>,
     /// The one-way delay by region.
@@ -34,7 +34,7 @@ pub struct DelayedTransport {
 impl DelayedTransport {
     /// Wraps the transport `near`. Regions not listed in `delays` have no delay.
     #[must_use]
-    pub const fn new(
+    pub(crate) const fn new(
         near: Arc<dyn Transport>,
         views: Arc<SharedDirectoryView>,
         delays: BTreeMap<String, Duration>,

@@ -50,7 +50,7 @@ use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFault;
 use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 
-pub use self::header::COLUMN_ALIASES;
+pub(crate) use self::header::COLUMN_ALIASES;
 pub(crate) use self::header::has_header_row;
 use self::header::{
     DATE_COLUMN, PRICE_LIST_COLUMN, STATUS_COLUMN, TICKET_TYPE_PREFIX, TIME_COLUMN, check_header,
@@ -630,7 +630,7 @@ fn split_price(item: &str) -> Result<(&str, Option<&str>, &str), String> {
 }
 
 /// Moves `adult` to the front, because the first concession is the default.
-pub fn move_default_first(concessions: &mut [String]) {
+pub(crate) fn move_default_first(concessions: &mut [String]) {
     if let Some(usual) =
         concessions.iter().position(|concession| concession.eq_ignore_ascii_case(DEFAULT_CONCESSION))
     {

@@ -67,7 +67,7 @@ impl MockSmtpServer {
 
     /// Returns the name in the most recent `EHLO` command.
     #[must_use]
-    pub fn hello_name(&self) -> String {
+    pub(crate) fn hello_name(&self) -> String {
         self.state.lock().hello_name.clone()
     }
 }

@@ -180,7 +180,7 @@ impl GuardedGateway {
     }
 
     /// Returns the circuit breaker's state, for metrics and operators.
-    pub fn breaker(&self) -> BreakerState {
+    pub(crate) fn breaker(&self) -> BreakerState {
         self.shared.breaker.lock().state()
     }
 

@@ -11,7 +11,8 @@ use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
-pub use marquee_outbound::{connector, connector_with_resolver, format_error_chain};
+pub use marquee_outbound::{connector, format_error_chain};
+pub(crate) use marquee_outbound::connector_with_resolver;
 
 use super::{GatewayError, Secret, TraceHeaders};
 

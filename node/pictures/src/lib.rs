@@ -16,7 +16,8 @@ mod file_store;
 mod pixels;
 
 pub use cache::DiskCache;
-pub use file_store::{FileStore, StoredFile};
+pub use file_store::FileStore;
+pub(crate) use file_store::StoredFile;
 use image::codecs::png::PngEncoder;
 use image::{ImageFormat, Rgb, RgbImage, imageops};
 use pixels::Pixels;
@@ -31,7 +32,7 @@ pub const MEGAPIXELS_ANY_FORMAT: u64 = DECODED_BYTES_MAX / 12 / 1_000_000;
 /// Maximum memory for an upload's pixels and the decoder's working buffers.
 const DECODED_BYTES_MAX: u64 = 512_000_000;
 /// Maximum width and height of a master image, the stored form of an upload.
-pub const MASTER_SIZE_MAX: (u32, u32) = (1_920, 3_840);
+pub(crate) const MASTER_SIZE_MAX: (u32, u32) = (1_920, 3_840);
 /// Upper bound on the file size of a stored master image. It holds even for the worst case, random pixels
 /// with transparency.
 pub const MASTER_BYTES_MAX: usize = 16 << 20;

@@ -28,7 +28,7 @@ pub mod receipt;
 mod text_cache;
 mod text_run;
 pub mod ticket;
-pub mod typeface;
+mod typeface;
 mod zlib;
 
 /// An error while rendering a document or image.

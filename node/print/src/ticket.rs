@@ -175,7 +175,7 @@ pub fn render_pdf(sheet: &PrintableBooking, paper: PaperFormat) -> Result<Vec<u8
 ///
 /// # Errors
 /// Fails if a code is too long or the PDF cannot be written.
-pub fn render_pdf_with_seller(
+pub(crate) fn render_pdf_with_seller(
     sheet: &PrintableBooking,
     seller: &PrintableSeller,
     paper: PaperFormat,

@@ -11,7 +11,7 @@ const ELLIPSIS: &str = "…";
 
 /// A font weight. Writing systems with only one font look the same in both.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum FontWeight {
+pub(crate) enum FontWeight {
     /// For body text.
     Regular,
     /// For headings and key values.
@@ -21,7 +21,7 @@ pub enum FontWeight {
 impl FontWeight {
     /// Returns the width of a text at a font size, in the same unit as `size`.
     #[must_use]
-    pub fn text_width(self, size: f32, text: &str) -> f32 {
+    pub(crate) fn text_width(self, size: f32, text: &str) -> f32 {
         let own = Typeface::primary(self);
         if text.chars().all(|letter| own.has_glyph(letter)) {
             return text.chars().map(|letter| own.advance_width(letter)).sum::<f32>() * size;
@@ -31,7 +31,7 @@ impl FontWeight {
 
     /// Wraps a text to `width`. If it needs more than `lines_max` lines, the last one ends with an ellipsis.
     #[must_use]
-    pub fn wrap_text(self, size: f32, text: &str, width: f32, lines_max: usize) -> Vec<String> {
+    pub(crate) fn wrap_text(self, size: f32, text: &str, width: f32, lines_max: usize) -> Vec<String> {
         let text = sanitize_text(text);
         if !text.is_empty() && text.is_ascii() && self.text_width(size, &text) <= width {
             return vec![text];
@@ -97,7 +97,7 @@ fn first_char_len(word: &str) -> usize {
 
 /// Normalizes a text to characters that the fonts can render.
 #[must_use]
-pub fn sanitize_text(text: &str) -> String {
+pub(crate) fn sanitize_text(text: &str) -> String {
     if text.split(' ').all(|word| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_graphic())) {
         return text.to_owned();
     }

@@ -66,7 +66,7 @@ pub(crate) fn require_capability_for(
 ///
 /// # Errors
 /// `invalid` if such a member must choose among several venues.
-pub fn default_code_venue(
+pub(crate) fn default_code_venue(
     replica: &Replica,
     claims: &Claims,
     event: EventId,

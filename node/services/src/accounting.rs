@@ -180,7 +180,7 @@ impl Books {
     /// # Errors
     /// If the venue's home node does not respond.
     #[compile_once]
-    pub async fn journal_page(
+    pub(crate) async fn journal_page(
         &self,
         cursor: Option<JournalCursor>,
         limit: usize,

@@ -64,7 +64,7 @@ pub async fn search(
 /// Returns a page of entries with their actors' names, and the cursor of the next page. The caller must be
 /// authorized to read the log.
 #[compile_once]
-pub async fn find_entries(
+pub(crate) async fn find_entries(
     node: &dyn NodeServices,
     query: AuditQuery,
 ) -> Result<(Vec<AuditRow>, Option<AuditCursor>), Problem> {

@@ -187,7 +187,7 @@ impl RequestContext {
 
     /// Makes [`confirm`](Self::confirm) pass. Only for released functions whose callers check the code themselves.
     #[must_use]
-    pub fn already_confirmed(self) -> Self {
+    pub(crate) fn already_confirmed(self) -> Self {
         Self { is_confirmed: true, ..self }
     }
 
@@ -246,7 +246,7 @@ impl RequestContext {
 
     /// Returns the language tag for account e-mails, or an empty string if the cluster cannot send them.
     #[must_use]
-    pub fn email_language(&self) -> String {
+    pub(crate) fn email_language(&self) -> String {
         let can_send = self.settings().cluster.mail.is_enabled()
             && self.replica().feature_level() >= levels::EMAIL_VERIFICATION;
         if can_send { self.locale().tag().to_owned() } else { String::new() }

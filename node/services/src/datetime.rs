@@ -44,7 +44,7 @@ pub enum DayMonthOrder {
 impl DayMonthOrder {
     /// Returns the order of day and month used in a country, or `None` if both orders are common there.
     #[must_use]
-    pub fn for_country(country: &str) -> Option<Self> {
+    pub(crate) fn for_country(country: &str) -> Option<Self> {
         match country {
             country if MONTH_FIRST_COUNTRIES.contains(&country) => Some(Self::MonthFirst),
             country if MIXED_ORDER_COUNTRIES.contains(&country) => None,
@@ -292,7 +292,7 @@ pub fn normalize_times(text: &str) -> String {
 
 /// Parses a time of day. Returns `None` if it is invalid or ambiguous.
 #[must_use]
-pub fn parse_time_opt(text: &str) -> Option<Time> {
+pub(crate) fn parse_time_opt(text: &str) -> Option<Time> {
     parse_time(text).ok()
 }
 
@@ -307,7 +307,7 @@ pub fn parse_weekday(text: &str) -> Option<Weekday> {
 
 /// Returns whether the date is ambiguous without an [`DayMonthOrder`].
 #[must_use]
-pub fn is_day_month_ambiguous(text: &str) -> bool {
+pub(crate) fn is_day_month_ambiguous(text: &str) -> bool {
     matches!(parse_to_iso(text, DateTimeConventions::default()), Err(ParseDateTimeError::DayOrMonth { .. }))
 }
 

@@ -64,7 +64,7 @@ pub struct Quotas<'a> {
 impl<'a> Quotas<'a> {
     /// Returns the quotas for a sign-up or a support question, which sends one e-mail.
     #[must_use]
-    pub fn for_email(node: &'a dyn NodeServices, network: Option<ClientNetwork>) -> Self {
+    pub(crate) fn for_email(node: &'a dyn NodeServices, network: Option<ClientNetwork>) -> Self {
         let mut all = Self::none(node);
         all.add_network_email(QuotaKind::AccountMessages, network);
         all
@@ -72,7 +72,7 @@ impl<'a> Quotas<'a> {
 
     /// Returns the quotas for changing one's own e-mail address to `to`.
     #[must_use]
-    pub fn for_email_change(
+    pub(crate) fn for_email_change(
         node: &'a dyn NodeServices,
         network: Option<ClientNetwork>,
         account: &Account,
@@ -90,7 +90,7 @@ impl<'a> Quotas<'a> {
 
     /// Returns the quotas for an invitation to an organization.
     #[must_use]
-    pub fn for_invitation(node: &'a dyn NodeServices, sender: AccountId) -> Self {
+    pub(crate) fn for_invitation(node: &'a dyn NodeServices, sender: AccountId) -> Self {
         let (mut all, max) =
             (Self::none(node), node.settings().cluster.organizations.invitations_per_account);
         all.add(QuotaKind::AccountMessages, "invitations_per_account", &sender.0.to_be_bytes(), 1, max);
@@ -136,7 +136,7 @@ impl<'a> Quotas<'a> {
     }
 
     /// Returns the quotas for accepting a ticket transfer, which e-mails the ticket to `holder`.
-    pub async fn for_transfer(
+    pub(crate) async fn for_transfer(
         node: &'a dyn NodeServices,
         network: Option<ClientNetwork>,
         ticket: TicketId,
@@ -157,7 +157,7 @@ impl<'a> Quotas<'a> {
 
     /// Returns the quotas for a buyer's correction of their e-mail address. Like a transfer, it e-mails tickets
     /// to a recipient of the caller's choice.
-    pub async fn for_buyer_correction(
+    pub(crate) async fn for_buyer_correction(
         node: &'a dyn NodeServices,
         network: Option<ClientNetwork>,
         buyer: &Buyer,
@@ -172,7 +172,7 @@ impl<'a> Quotas<'a> {
     }
 
     /// Returns the quotas for booking `seats` seats of a performance without paying.
-    pub async fn for_free_booking(
+    pub(crate) async fn for_free_booking(
         node: &'a dyn NodeServices,
         network: ClientNetwork,
         performance: PerformanceId,
@@ -230,7 +230,7 @@ impl<'a> Quotas<'a> {
     }
 
     /// Returns the quotas for e-mailing an order of complimentary tickets.
-    pub async fn for_comps(node: &'a dyn NodeServices, issuer: AccountId, recipient: &Buyer) -> Self {
+    pub(crate) async fn for_comps(node: &'a dyn NodeServices, issuer: AccountId, recipient: &Buyer) -> Self {
         let (mut all, kind) = (Self::none(node), QuotaKind::TicketEmails);
         if node.settings().cluster.mail.is_enabled() {
             let (recipient, max) =
@@ -387,7 +387,7 @@ impl<'a> Quotas<'a> {
     /// # Errors
     /// `message-quota`, `free-seat-limit` or `codes-enough`, in which case `action` does not run. Also the error
     /// of `action`.
-    pub async fn enforce<T>(
+    pub(crate) async fn enforce<T>(
         self,
         key: Option<RequestKey>,
         action: impl Future<Output = Result<T, Problem>>,
@@ -421,7 +421,7 @@ impl<'a> Quotas<'a> {
     }
 
     /// Reverts [`count`](Self::count).
-    pub async fn uncount(&self, counted: Option<u128>) {
+    pub(crate) async fn uncount(&self, counted: Option<u128>) {
         if let Some(action) = counted {
             quotas::uncount(self.node.replica(), action, self.plain_charges()).await;
         }

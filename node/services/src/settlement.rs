@@ -59,7 +59,7 @@ pub fn open_books(
 }
 
 /// Returns the caller's books at the chosen venue, or at all venues.
-pub fn granted_books(
+pub(crate) fn granted_books(
     node: &dyn NodeServices,
     grant: &Grant,
     venue_id: &Option<String>,

@@ -81,7 +81,7 @@ impl KeyFile {
 
     /// Returns the key's path: `said` if given, otherwise `FOLDER.key` next to the backup directory.
     #[must_use]
-    pub fn path_for(folder: &Path, said: Option<PathBuf>) -> PathBuf {
+    pub(crate) fn path_for(folder: &Path, said: Option<PathBuf>) -> PathBuf {
         said.unwrap_or_else(|| {
             let mut name = folder.file_name().unwrap_or_default().to_owned();
             name.push(".key");
@@ -314,7 +314,7 @@ impl BackupWriter {
 ///
 /// # Errors
 /// If it is missing or malformed.
-pub fn read_manifest(folder: &Path) -> Result<BackupManifest, FolderError> {
+pub(crate) fn read_manifest(folder: &Path) -> Result<BackupManifest, FolderError> {
     let path = folder.join(MANIFEST_FILE);
     let text = match fs::read_to_string(&path) {
         Ok(text) => text,

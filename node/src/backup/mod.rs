@@ -37,25 +37,25 @@ mod temporary;
 mod verify;
 
 use marquee_state::backup::encryption;
-pub use marquee_state::backup::{
-    BackupCoverage, BackupPreamble, BackupRecord, BackupSummary, FORMAT_VERSION, GroupAudit, GroupAudits,
-};
+pub use marquee_state::backup::BackupRecord;
+pub(crate) use marquee_state::backup::{BackupCoverage, BackupPreamble, BackupSummary, FORMAT_VERSION, GroupAudit, GroupAudits};
 
-pub use self::archive::ArchiveError;
+pub(crate) use self::archive::ArchiveError;
 pub(crate) use self::archive::{
     ArchiveSource, ArchiveStore, ArchiveSupervisor, RestorePoint, is_archived_here, probe_archive,
 };
 pub use self::confirmation::confirm_restore;
 pub(crate) use self::confirmation::is_restore_unconfirmed;
-pub use self::copy::{BackupSource, start_backup};
+pub use self::copy::start_backup;
+pub(crate) use self::copy::BackupSource;
 pub(crate) use self::decisions::{DecisionList, DecisionReport, RestoredPositions, WithDecisions};
-pub use self::folder::{
-    BackupManifest, BackupWriter, FolderError, KeyFile, StaleCopy, read_manifest, read_records,
-};
+pub use self::folder::{BackupWriter, FolderError, KeyFile, read_records};
+pub(crate) use self::folder::{BackupManifest, StaleCopy, read_manifest};
 pub(crate) use self::group_copy::serve_group_copies;
 pub(crate) use self::loading::BackupFolders;
 pub(crate) use self::offline::OfflineCluster;
-pub use self::restore::{RestoreBackupError, RestoreSummary, restore};
+pub use self::restore::restore;
+pub(crate) use self::restore::{RestoreBackupError, RestoreSummary};
 pub(crate) use self::restore::{RestoreOptions, RestoreSource, restore_from};
 pub(crate) use self::temporary::{TemporaryDir, TemporaryRestore};
 pub(crate) use self::verify::verify;

@@ -40,7 +40,7 @@ impl CommitListener for AvailabilityChanges {
 
 /// Publishes changed seat availability to all nodes once a second, while this node is the group's leader. A
 /// confined box office is not trusted to publish, so the other replicas of its group do that on its behalf.
-pub async fn run_availability_feed(replica: Replica, dirty: Arc<AvailabilityChanges>) {
+pub(crate) async fn run_availability_feed(replica: Replica, dirty: Arc<AvailabilityChanges>) {
     let worker = replica.register_worker("availability-feed");
     worker.run(|| publish_availability(&worker, &replica, &dirty)).await;
 }
@@ -145,7 +145,7 @@ fn unfinished_performances(replica: &Replica) -> Vec<PerformanceId> {
 
 /// Calls `publish` to republish a replica's public state whenever the state is opened or replaced, or the
 /// feed loses its data.
-pub async fn run_state_feed<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
+pub(crate) async fn run_state_feed<P>(replica: Replica, feed: Feed, publish: impl Fn(Replica) -> P)
 where
     P: Future<Output = Result<(), Failure>>,
 {

@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 
 /// Reacts to a group's leadership changes: tells other nodes about the leader through gossip, and runs the
 /// outbox while this node is the leader.
-pub async fn run_leadership_worker(
+pub(crate) async fn run_leadership_worker(
     replica: Replica,
     outbox: Outbox,
     gossip: Option<marquee_replication::gossip::Gossip>,

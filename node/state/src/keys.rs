@@ -289,7 +289,7 @@ pub fn form_key(of_requests: &SecretKey) -> SecretKey {
 pub type PublicKeys = BTreeMap<u32, [u8; 32]>;
 
 /// Converts the keys to verifying keys, skipping malformed ones.
-pub fn to_verifying_keys(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)> {
+pub(crate) fn to_verifying_keys(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)> {
     keys.iter().filter_map(|(number, key)| Some((*number, VerifyingKey::from_bytes(key).ok()?)))
 }
 

@@ -81,11 +81,11 @@ pub const MOVE_DECISIONS: Level = Level(20);
 pub const PUBLIC_PAGES: Level = Level(10);
 
 /// The ledger's limits are replicated through the log instead of being read from each node's settings.
-pub const REPLICATED_LIMITS: Level = Level(1);
+pub(crate) const REPLICATED_LIMITS: Level = Level(1);
 /// Orders that existed only on a diverged replica can be restored.
-pub const ORDER_RESTORE: Level = Level(1);
+pub(crate) const ORDER_RESTORE: Level = Level(1);
 /// An unreadable command stops the replica instead of being skipped.
-pub const STOP_ON_UNREADABLE: Level = Level(1);
+pub(crate) const STOP_ON_UNREADABLE: Level = Level(1);
 /// The directory identifies joining nodes by their keys.
 pub const JOIN_KEYS: Level = Level(1);
 
@@ -94,24 +94,24 @@ pub const HALL_OCCUPANCY: Level = Level(2);
 /// A refund records who issued it.
 pub const REFUND_ISSUERS: Level = Level(2);
 /// Events list their subtitle languages.
-pub const SUBTITLES: Level = Level(2);
+pub(crate) const SUBTITLES: Level = Level(2);
 
 /// A group's time can be set back after a wrong clock has advanced it.
 pub const CLOCK_CORRECTION: Level = Level(3);
 /// A node creates its group when it starts, not when it joins.
-pub const DEFERRED_GROUP_CREATION: Level = Level(3);
+pub(crate) const DEFERRED_GROUP_CREATION: Level = Level(3);
 
 /// E-mail notifications are queued and sent.
 pub const EMAIL_MESSAGES: Level = Level(4);
 
 /// Customers can open support conversations.
-pub const SUPPORT_CONVERSATIONS: Level = Level(5);
+pub(crate) const SUPPORT_CONVERSATIONS: Level = Level(5);
 /// Reminders are sent, and recipients choose their topics.
 pub const REMINDERS: Level = Level(5);
 /// The ledger updates each performance's sales totals with every sale.
 pub const SALES_TOTALS: Level = Level(5);
 /// Refunds and disputes that start at the payment gateway are recorded in the ledger.
-pub const GATEWAY_REFUNDS: Level = Level(5);
+pub(crate) const GATEWAY_REFUNDS: Level = Level(5);
 /// An order records its seller.
 pub const ORDER_SELLERS: Level = Level(5);
 
@@ -126,7 +126,7 @@ pub const EMAIL_BOUNCES: Level = Level(6);
 /// Accounts verify their e-mail addresses.
 pub const EMAIL_VERIFICATION: Level = Level(6);
 /// Organizers can schedule messages, and customers can join waiting lists.
-pub const SCHEDULED_MESSAGES: Level = Level(6);
+pub(crate) const SCHEDULED_MESSAGES: Level = Level(6);
 /// Webhooks are delivered.
 pub const WEBHOOKS: Level = marquee_ledger::levels::WEBHOOKS;
 /// All ticket holders are notified, and buyers can confirm a rescheduled performance.
@@ -134,11 +134,11 @@ pub const HOLDER_NOTIFICATIONS: Level = marquee_ledger::levels::HOLDER_NOTIFICAT
 /// An order's name or e-mail address can change, and actions that move no money are recorded with their author and reason.
 pub const ORDER_REMARKS: Level = Level(6);
 /// Support agents are notified of new customer questions.
-pub const AGENT_NOTIFICATIONS: Level = Level(6);
+pub(crate) const AGENT_NOTIFICATIONS: Level = Level(6);
 /// Accounts can receive SMS, push notifications and additional reminders.
 pub const SMS_AND_PUSH: Level = Level(6);
 /// Seat map views are counted.
-pub const SEAT_MAP_VIEWS: Level = Level(6);
+pub(crate) const SEAT_MAP_VIEWS: Level = Level(6);
 /// An order keeps its seats while its payment is queued for the gateway.
 pub const PAYMENT_QUEUE: Level = Level(6);
 
@@ -159,7 +159,7 @@ pub const AFTER_SALES: Level = marquee_ledger::levels::AFTER_SALES;
 /// Default time windows follow the performance's end, and scans can be undone.
 pub const END_BASED_WINDOWS: Level = marquee_ledger::levels::END_BASED_WINDOWS;
 /// A venue change or a canceled performance is announced to everyone affected.
-pub const CANCELLATION_FOLLOW_UP: Level = marquee_ledger::levels::CANCELLATION_FOLLOW_UP;
+pub(crate) const CANCELLATION_FOLLOW_UP: Level = marquee_ledger::levels::CANCELLATION_FOLLOW_UP;
 /// Nodes report which venues and account shards a group has, and copy groups for another node's backup.
 pub const GROUP_HOLDINGS: Level = Level(9);
 /// A lost group can be written off.
@@ -169,12 +169,12 @@ pub const ROLLBACK_EPOCHS: Level = marquee_ledger::levels::ROLLBACK_EPOCHS;
 /// E-mail and SMS are limited by recipient, sender and network, and these counts outlast an account's deletion.
 pub const MESSAGE_QUOTAS: Level = Level(9);
 /// Cancellations and time changes are e-mailed even to suppressed recipients.
-pub const ESSENTIAL_EMAILS: Level = Level(9);
+pub(crate) const ESSENTIAL_EMAILS: Level = Level(9);
 
 /// The directory stores credentials for edge nodes.
 pub const EDGE_NODES: Level = Level(10);
 /// Account shards move between groups with their data.
-pub const SHARD_MOVES: Level = Level(10);
+pub(crate) const SHARD_MOVES: Level = Level(10);
 /// Regions have placement rules, and the groups of removed nodes can be retired.
 pub const PLACEMENT_RULES: Level = Level(10);
 /// The directory records the public keys of rotated token keys and ticket keys.
@@ -191,11 +191,11 @@ pub const ORGANIZATIONS: Level = marquee_ledger::levels::ORGANIZATIONS;
 /// Accounts can have a second factor.
 pub const SECOND_FACTORS: Level = Level(11);
 /// Privileged actions are recorded in the audit log.
-pub const AUDIT_LOG: Level = Level(11);
+pub(crate) const AUDIT_LOG: Level = Level(11);
 
 /// An account that leaves an unverified e-mail address does not keep it reserved, and no account displaces the new
 /// holder of its previous address.
-pub const UNCLAIMED_ACCOUNTS: Level = Level(13);
+pub(crate) const UNCLAIMED_ACCOUNTS: Level = Level(13);
 /// Performances have sales rules, and orders have lines, numbered documents and journal entries.
 pub const ORDER_LINES: Level = marquee_ledger::levels::ORDER_LINES;
 
@@ -253,7 +253,7 @@ pub const LEVEL_GOSSIP_KEY: &str = "level";
 
 /// The level that a group needs before the command may be written to its log.
 #[must_use]
-pub fn required_for_command(command: &Command) -> Level {
+pub(crate) fn required_for_command(command: &Command) -> Level {
     command.required_level()
 }
 

@@ -50,7 +50,7 @@ pub(crate) struct InlineMessages {
 }
 
 /// Like [`Locale::translation_modules`], for a complete language.
-pub fn page_translation_modules(
+pub(crate) fn page_translation_modules(
     language: Language,
     everywhere: &UsedMessageKeys,
     seats: &UsedMessageKeys,

@@ -16,7 +16,7 @@ mod pass;
 use std::time::Duration;
 
 pub use apple::{AppleWalletClient, PushOutcome};
-pub use google::GoogleWalletClient;
+pub(crate) use google::GoogleWalletClient;
 use http::StatusCode;
 pub use pass::{Pass, PassField, PassPerformance};
 

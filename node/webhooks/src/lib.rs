@@ -16,10 +16,11 @@ mod download;
 mod payload;
 mod relay;
 mod sender;
-pub mod ssrf;
+mod ssrf;
 
 pub use download::{DownloadError, Downloader};
 pub use payload::{Amount, BookingPrices, PayloadData, PayloadLine, PayloadTaxTotal, WebhookPayload};
 pub use relay::{RelayConfigError, RelayMessage, SmsPushRelay};
 pub use sender::{NoResponseError, ReceiverResponse, WebhookClient, WebhookTarget, format_secret};
-pub use ssrf::{DestinationPolicy, ForbiddenUrl, check_url};
+pub use ssrf::{DestinationPolicy, check_url};
+pub(crate) use ssrf::ForbiddenUrl;

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::identity::GroupId;
 
 /// The maximum length of an object id, in bytes.
-pub const ID_BYTES_MAX: usize = 64;
+pub(crate) const ID_BYTES_MAX: usize = 64;
 /// The maximum size of an object body, in bytes.
 pub const BODY_BYTES_MAX: usize = 16 << 20;
 /// The maximum size of an ephemeral object's body, in bytes.
-pub const EPHEMERAL_BYTES_MAX: usize = 64 << 10;
+pub(crate) const EPHEMERAL_BYTES_MAX: usize = 64 << 10;
 
 /// The cluster-wide key of an object.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

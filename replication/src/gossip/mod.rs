@@ -65,7 +65,7 @@ pub struct GossipOptions {
 /// Returns the delay between the gossip exchanges that a node starts: `interval`, or 10 ms per node if that
 /// is longer.
 #[must_use]
-pub fn exchange_interval(interval: Duration, nodes: usize) -> Duration {
+pub(crate) fn exchange_interval(interval: Duration, nodes: usize) -> Duration {
     interval.max(Duration::from_millis(10).saturating_mul(u32::try_from(nodes).unwrap_or(u32::MAX)))
 }
 

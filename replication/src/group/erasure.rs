@@ -49,7 +49,7 @@ impl<M: Machine> Group<M> {
     ///
     /// # Errors
     /// Fails if the store is closed, or if the state cannot be read or written.
-    pub fn rewrite_rows(&self, pause: Pause<'_>) -> Result<(), StoreError> {
+    pub(crate) fn rewrite_rows(&self, pause: Pause<'_>) -> Result<(), StoreError> {
         self.rewrite_tables(&|_name| true, pause)
     }
 

@@ -76,8 +76,10 @@ pub use self::members::{
 };
 #[cfg(feature = "testing")]
 pub(crate) use self::network::fuzz;
-pub use self::network::{GroupNetwork, GroupNetworkMetrics};
-pub use self::offline_log::{LogContents, LoggedEntry, OfflineEntry};
+pub use self::network::GroupNetwork;
+pub(crate) use self::network::GroupNetworkMetrics;
+pub use self::offline_log::{LogContents, OfflineEntry};
+pub(crate) use self::offline_log::LoggedEntry;
 pub use self::options::{ClockStatus, GroupOptions, Timeouts, timeouts_for_round_trip};
 use self::proposer::{ProposerCounters, QueuedCommand};
 pub use self::quorum::{Quorum, VoterCount};

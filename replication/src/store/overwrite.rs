@@ -79,7 +79,7 @@ impl Store {
     ///
     /// # Errors
     /// Fails if the store is closed, or if the file cannot be read or written.
-    pub fn overwrite_free_state_pages(&self, pause: Pause<'_>) -> Result<(), StoreError> {
+    pub(crate) fn overwrite_free_state_pages(&self, pause: Pause<'_>) -> Result<(), StoreError> {
         self.overwrite_state_pages(pause).map(drop)
     }
 

@@ -53,7 +53,7 @@ impl TrafficKind {
 
     /// Returns the kind with this number, if this version knows it.
     #[must_use]
-    pub fn from_number(number: u8) -> Option<Self> {
+    pub(crate) fn from_number(number: u8) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.number() == number)
     }
 

@@ -116,7 +116,7 @@ impl NodeIdentity {
     ///
     /// # Errors
     /// Fails if the key is malformed or does not match the certificate.
-    pub fn certified_key(&self) -> Result<Arc<CertifiedKey>, TrustError> {
+    pub(crate) fn certified_key(&self) -> Result<Arc<CertifiedKey>, TrustError> {
         let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(&self.key[..]));
         let key = rustls::crypto::ring::sign::any_supported_type(&key)?;
         let certified = CertifiedKey::new(vec![self.certificate.clone(), self.authority.clone()], key);

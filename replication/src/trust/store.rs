@@ -84,7 +84,7 @@ impl IdentityStore {
 
     /// Returns when the current certificate should be renewed: after two thirds of its lifetime.
     #[must_use]
-    pub fn renewal_due_at(&self) -> SystemTime {
+    pub(crate) fn renewal_due_at(&self) -> SystemTime {
         let validity = self.current.load().identity.validity();
         validity.until - validity.lifetime() / 3
     }

@@ -15,7 +15,7 @@ use super::{Country, Point, PostalCode};
 use crate::fold::fold;
 
 /// File name of the table in the data folder.
-pub const TABLE_FILE_NAME: &str = "places.bin";
+pub(crate) const TABLE_FILE_NAME: &str = "places.bin";
 /// Maximum number of codes and names per import. They are sorted in memory and take about 100 bytes each.
 pub const ROWS_MAX: usize = 8_000_000;
 /// Maximum line length. The longest column, alternate names, has up to 10,000 characters.

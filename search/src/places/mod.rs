@@ -23,13 +23,10 @@ pub use address::{Address, AddressResolutionError};
 pub use cities::CityName;
 pub use countries::Country;
 pub use postal_codes::PostalCode;
-pub use resolver::{
-    PlaceResolver, PostalCodeCache, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code,
-};
-pub use us::{
-    City, NotAZip, UnknownZip, Zip, ZipLocation, all_zips, by_city, by_zip, nearest_zip, state_code,
-    state_name,
-};
+pub use resolver::{PlaceResolver, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code};
+pub(crate) use resolver::PostalCodeCache;
+pub use us::{City, UnknownZip, Zip, ZipLocation, all_zips, by_zip};
+pub(crate) use us::{NotAZip, by_city, nearest_zip, state_code, state_name};
 
 /// Mean radius of the Earth, in kilometers (IUGG).
 const EARTH_RADIUS_KM: f64 = 6_371.008_8;

@@ -102,7 +102,7 @@ pub fn by_zip(zip: Zip) -> Result<ZipLocation, UnknownZip> {
 /// Returns the cities with this name, largest first, ignoring case and accents. `name` may specify a state,
 /// as in `Portland, ME`.
 #[must_use]
-pub fn by_city(name: &str) -> Vec<City> {
+pub(crate) fn by_city(name: &str) -> Vec<City> {
     let (name, state) = match name.rsplit_once(',') {
         Some((name, state)) => (name, Some(state.trim())),
         None => (name, None),
@@ -122,7 +122,7 @@ pub fn by_city(name: &str) -> Vec<City> {
 
 /// Returns a state's two-letter code, given its code or name in any case.
 #[must_use]
-pub fn state_code(text: &str) -> Option<&'static str> {
+pub(crate) fn state_code(text: &str) -> Option<&'static str> {
     let text = text.trim();
     let is_it =
         |(code, name): &&(&str, &str)| text.eq_ignore_ascii_case(code) || text.eq_ignore_ascii_case(name);
@@ -131,7 +131,7 @@ pub fn state_code(text: &str) -> Option<&'static str> {
 
 /// Returns a state's name, given its two-letter code.
 #[must_use]
-pub fn state_name(code: &str) -> Option<&'static str> {
+pub(crate) fn state_name(code: &str) -> Option<&'static str> {
     STATES.iter().find(|(known, _)| known.eq_ignore_ascii_case(code)).map(|(_, name)| *name)
 }
 
@@ -192,7 +192,7 @@ const STATES: &[(&str, &str)] = &[
 
 /// Returns the ZIP code nearest to `point`, if there is one within `within_km`.
 #[must_use]
-pub fn nearest_zip(point: Point, within_km: f64) -> Option<ZipLocation> {
+pub(crate) fn nearest_zip(point: Point, within_km: f64) -> Option<ZipLocation> {
     let table = &*ZIP_TABLE;
     let near = table.zips.iter().filter_map(|row| Some((row, row.point?.distance_km(point))));
     let (row, _) = near.filter(|(_, km)| *km <= within_km).min_by(|(_, a), (_, b)| a.total_cmp(b))?;

@@ -26,7 +26,7 @@ use super::sim_node::{node_facts, node_name};
 use super::trace::note;
 
 /// Start of simulated time, in milliseconds since the Unix epoch.
-pub const START_MS: u64 = 1_800_000_000_000;
+pub(crate) const START_MS: u64 = 1_800_000_000_000;
 /// Seats per row.
 const SEATS_PER_ROW: u32 = 6;
 /// Hold duration for paid performances. Holds on zero-price performances outlast the run.
@@ -34,7 +34,7 @@ const PAID_HOLD_MS: u64 = 3_000;
 
 /// State shared between the simulated operator and the simulation driver. Clones share it.
 #[derive(Clone, Default)]
-pub struct StatusBoard(Arc<StatusBoardState>);
+pub(crate) struct StatusBoard(Arc<StatusBoardState>);
 
 #[derive(Default)]
 struct StatusBoardState {
@@ -55,44 +55,44 @@ struct StatusBoardState {
 impl StatusBoard {
     /// Takes the list of nodes to start.
     #[must_use]
-    pub fn take_starts(&self) -> Vec<(NodeId, GroupKind)> {
+    pub(crate) fn take_starts(&self) -> Vec<(NodeId, GroupKind)> {
         std::mem::take(&mut *self.0.starts.lock())
     }
 
     /// Takes the list of nodes to shut down.
     #[must_use]
-    pub fn take_removals(&self) -> Vec<NodeId> {
+    pub(crate) fn take_removals(&self) -> Vec<NodeId> {
         std::mem::take(&mut *self.0.removals.lock())
     }
 
     /// Publishes the cluster's status.
-    pub fn set_status(&self, is_founded: bool, is_settled: bool) {
+    pub(crate) fn set_status(&self, is_founded: bool, is_settled: bool) {
         self.0.is_founded.store(is_founded, Ordering::Relaxed);
         self.0.is_settled.store(is_settled, Ordering::Relaxed);
     }
 
     /// Returns whether every group has a leader and its assigned replicas.
     #[must_use]
-    pub fn is_settled(&self) -> bool {
+    pub(crate) fn is_settled(&self) -> bool {
         self.0.is_settled.load(Ordering::Relaxed)
     }
 
     /// Returns whether the performances are on sale.
     #[must_use]
-    pub fn is_on_sale(&self) -> bool {
+    pub(crate) fn is_on_sale(&self) -> bool {
         self.0.is_on_sale.load(Ordering::Relaxed)
     }
 
     /// Returns the events that every node's catalog must contain.
     #[must_use]
-    pub fn events(&self) -> BTreeSet<EventId> {
+    pub(crate) fn events(&self) -> BTreeSet<EventId> {
         self.0.events.lock().clone()
     }
 }
 
 /// An operator action.
 #[derive(Clone, Debug)]
-pub enum OperatorAction {
+pub(crate) enum OperatorAction {
     /// Temporarily moves leadership away from a node.
     Drain {
         /// The node to drain.
@@ -150,7 +150,7 @@ pub enum OperatorAction {
 }
 
 /// A client that sets up the cluster and performs operator actions.
-pub struct AdminClient {
+pub(crate) struct AdminClient {
     /// The client that sends the requests.
     pub visitor: SimClient,
     /// State shared with the simulation driver.
@@ -159,7 +159,7 @@ pub struct AdminClient {
 
 impl AdminClient {
     /// Grows the cluster to `nodes` nodes, creates two venues and puts their performances on sale.
-    pub async fn set_up_cluster(mut self, nodes: u64) {
+    pub(crate) async fn set_up_cluster(mut self, nodes: u64) {
         if self.grow_cluster(nodes).await.is_none() {
             return;
         }
@@ -188,7 +188,7 @@ impl AdminClient {
     }
 
     /// Performs one operator action.
-    pub async fn perform(mut self, duty: OperatorAction) {
+    pub(crate) async fn perform(mut self, duty: OperatorAction) {
         let stage = Arc::clone(&self.visitor.public.stage);
         stage.mark_busy(&self.visitor.name, format!("{duty:?}"));
         note!(self.visitor.public.trace, "operator: {duty:?}");
@@ -428,7 +428,7 @@ impl AdminClient {
     }
 
     /// Edits the catalog until the run enters its final phase.
-    pub async fn edit_catalog(mut self, venues: Vec<VenueId>) {
+    pub(crate) async fn edit_catalog(mut self, venues: Vec<VenueId>) {
         let stage = Arc::clone(&self.visitor.public.stage);
         stage.mark_busy(&self.visitor.name, "editing the catalog".to_owned());
         while !stage.is_closing() {

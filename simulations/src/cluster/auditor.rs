@@ -42,7 +42,7 @@ const CLOCK_AHEAD_MS_MAX: u64 = 60_000;
 
 /// A performance as its seller configured it.
 #[derive(Clone, Debug)]
-pub struct PerformanceSpec {
+pub(crate) struct PerformanceSpec {
     /// Id of the performance.
     pub performance: PerformanceId,
     /// Number of numbered seats.
@@ -55,7 +55,7 @@ pub struct PerformanceSpec {
 
 /// The auditor. Clones share the same records.
 #[derive(Clone)]
-pub struct Auditor {
+pub(crate) struct Auditor {
     books: Arc<Mutex<AuditRecords>>,
     trace: Trace,
 }
@@ -135,7 +135,7 @@ pub struct AuditCounts {
 impl Auditor {
     /// Creates an auditor with no records.
     #[must_use]
-    pub fn new(trace: Trace, mutant: Option<NodeId>) -> Self {
+    pub(crate) fn new(trace: Trace, mutant: Option<NodeId>) -> Self {
         Self { books: Arc::new(Mutex::new(AuditRecords { mutant, ..AuditRecords::default() })), trace }
     }
 
@@ -145,7 +145,7 @@ impl Auditor {
     }
 
     /// Records a violation.
-    pub fn record_violation(&self, what: String) {
+    pub(crate) fn record_violation(&self, what: String) {
         let mut books = self.books.lock();
         if books.violations.len() < VIOLATIONS_MAX {
             note!(self.trace, "VIOLATION {what}");
@@ -155,30 +155,30 @@ impl Auditor {
 
     /// Returns the ids of the performances on sale.
     #[must_use]
-    pub fn performances(&self) -> Vec<PerformanceId> {
+    pub(crate) fn performances(&self) -> Vec<PerformanceId> {
         self.books.lock().shows.keys().copied().collect()
     }
 
     /// Returns the recorded violations.
     #[must_use]
-    pub fn violations(&self) -> Vec<String> {
+    pub(crate) fn violations(&self) -> Vec<String> {
         self.books.lock().violations.clone()
     }
 
     /// Returns statistics on what was audited.
     #[must_use]
-    pub fn counts(&self) -> AuditCounts {
+    pub(crate) fn counts(&self) -> AuditCounts {
         self.books.lock().counts
     }
 
     /// Records that a performance is on sale.
-    pub fn record_on_sale(&self, show: PerformanceSpec) {
+    pub(crate) fn record_on_sale(&self, show: PerformanceSpec) {
         self.books.lock().shows.insert(show.performance, show);
     }
 
     /// Records that a venue is about to be taken over from a replica of group `from`. From then on, the old
     /// and the new group number their changes independently.
-    pub fn record_takeover(&self, venue: u32, from: GroupId) {
+    pub(crate) fn record_takeover(&self, venue: u32, from: GroupId) {
         let mut books = self.books.lock();
         books.forked = Some((venue, from));
         let changes = std::mem::take(&mut books.changes).into_iter();
@@ -187,7 +187,7 @@ impl Auditor {
     }
 
     /// Records that all groups continue from an earlier state, so log indexes, terms and sequence numbers recur.
-    pub fn record_rollback(&self) {
+    pub(crate) fn record_rollback(&self) {
         let mut books = self.books.lock();
         books.changes.clear();
         books.chains.clear();
@@ -196,13 +196,13 @@ impl Auditor {
 
     /// Returns the performances on sale.
     #[must_use]
-    pub fn performance_specs(&self) -> Vec<PerformanceSpec> {
+    pub(crate) fn performance_specs(&self) -> Vec<PerformanceSpec> {
         self.books.lock().shows.values().cloned().collect()
     }
 
     /// Records that the hold request with this `secret` asked for `places` tickets. `of_area` is true for
     /// standing tickets.
-    pub fn record_request(&self, secret: u128, performance: PerformanceId, places: u32, of_area: bool) {
+    pub(crate) fn record_request(&self, secret: u128, performance: PerformanceId, places: u32, of_area: bool) {
         let mut books = self.books.lock();
         *books.claims.entry(secret).or_default() += places;
         if of_area {
@@ -211,7 +211,7 @@ impl Auditor {
     }
 
     /// Records the response to an idempotency key and checks that it matches the first one.
-    pub fn record_response(&self, key: u128, got: &ClientResponse) {
+    pub(crate) fn record_response(&self, key: u128, got: &ClientResponse) {
         let first = {
             let mut books = self.books.lock();
             books.counts.answers += 1;
@@ -227,7 +227,7 @@ impl Auditor {
     /// A client that retries for a long time may learn of a hold that has since expired and whose seats were
     /// legitimately sold through a later hold. Hold ids are ordered by creation, so only sales from earlier
     /// holds count.
-    pub fn record_hold(&self, hold: HoldId, performance: PerformanceId, places: &[command::PricedSeat]) {
+    pub(crate) fn record_hold(&self, hold: HoldId, performance: PerformanceId, places: &[command::PricedSeat]) {
         let seats = seat_indexes(places);
         let taken: Vec<_> = {
             let mut books = self.books.lock();
@@ -251,7 +251,7 @@ impl Auditor {
     }
 
     /// Records that an order was placed from a hold.
-    pub fn record_order(&self, order: OrderId, hold: HoldId) {
+    pub(crate) fn record_order(&self, order: OrderId, hold: HoldId) {
         let mut books = self.books.lock();
         if let Some((performance, seats)) = books.holds.get(&hold).cloned() {
             books.sales.entry(order).or_insert(SaleRecord {
@@ -264,7 +264,7 @@ impl Auditor {
     }
 
     /// Records that an order was observed as booked, and checks that no other booked order has its seats.
-    pub fn record_booking(&self, order: OrderId) {
+    pub(crate) fn record_booking(&self, order: OrderId) {
         let doubled = {
             let mut books = self.books.lock();
             let Some(sale) = books.sales.get(&order).cloned() else { return };
@@ -289,14 +289,14 @@ impl Auditor {
     }
 
     /// Records that a cancellation was requested. The order's status is unknown until the response arrives.
-    pub fn record_cancel_request(&self, order: OrderId) {
+    pub(crate) fn record_cancel_request(&self, order: OrderId) {
         if let Some(sale) = self.books.lock().sales.get_mut(&order) {
             sale.standing = AcknowledgedStatus::Cancelling;
         }
     }
 
     /// Records whether a cancellation succeeded.
-    pub fn record_cancel_result(&self, order: OrderId, is_done: bool) {
+    pub(crate) fn record_cancel_result(&self, order: OrderId, is_done: bool) {
         let mut books = self.books.lock();
         if let Some(sale) = books.sales.get_mut(&order) {
             sale.standing = if is_done { AcknowledgedStatus::Cancelled } else { AcknowledgedStatus::Booked };
@@ -305,7 +305,7 @@ impl Auditor {
     }
 
     /// Records the start of an operation on a seat and returns its index in the seat's history.
-    pub fn begin_operation(&self, place: (PerformanceId, SeatIndex), wish: SeatAction) -> usize {
+    pub(crate) fn begin_operation(&self, place: (PerformanceId, SeatIndex), wish: SeatAction) -> usize {
         let mut books = self.books.lock();
         books.moments += 1;
         let begun = books.moments;
@@ -316,7 +316,7 @@ impl Auditor {
     }
 
     /// Records the response to an operation on a seat.
-    pub fn end_operation(&self, place: (PerformanceId, SeatIndex), operation: usize, reply: Reply) {
+    pub(crate) fn end_operation(&self, place: (PerformanceId, SeatIndex), operation: usize, reply: Reply) {
         let mut books = self.books.lock();
         books.moments += 1;
         let moment = books.moments;
@@ -329,13 +329,13 @@ impl Auditor {
 
     /// Returns a listener that reports a replica's commits to the auditor.
     #[must_use]
-    pub fn commit_listener(&self, node: NodeId, group: GroupId) -> AuditListener {
+    pub(crate) fn commit_listener(&self, node: NodeId, group: GroupId) -> AuditListener {
         AuditListener { auditor: self.clone(), node, group }
     }
 
     /// Records the leader and term that a replica has seen. A leader may respond and fail within
     /// milliseconds, and earlier leaders must not be expected to have what it acknowledged.
-    pub fn record_leader(&self, group: GroupId, view: LeaderView) {
+    pub(crate) fn record_leader(&self, group: GroupId, view: LeaderView) {
         if view.home.is_some() {
             let mut books = self.books.lock();
             let latest = books.terms.entry(group).or_default();
@@ -348,7 +348,7 @@ impl Auditor {
     ///
     /// # Errors
     /// Fails if the replica's state cannot be read.
-    pub fn check_replica(&self, node: NodeId, replica: &Replica, now_ms: u64) -> Result<(), Failure> {
+    pub(crate) fn check_replica(&self, node: NodeId, replica: &Replica, now_ms: u64) -> Result<(), Failure> {
         let (group, applied) = (replica.id(), *replica.group().watch_applied_index().borrow());
         if self.books.lock().seen.insert((node, group), applied) == Some(applied) {
             return Ok(());
@@ -376,7 +376,7 @@ impl Auditor {
     }
 
     /// Forgets the applied indexes observed on a node, because it is restarting.
-    pub fn forget_node(&self, node: NodeId) {
+    pub(crate) fn forget_node(&self, node: NodeId) {
         self.books.lock().seen.retain(|(seen, _group), _| *seen != node);
     }
 
@@ -385,7 +385,7 @@ impl Auditor {
     ///
     /// # Errors
     /// Fails if the replica's state cannot be read.
-    pub fn check_leader(&self, node: NodeId, replica: &Replica, term: u64) -> Result<(), Failure> {
+    pub(crate) fn check_leader(&self, node: NodeId, replica: &Replica, term: u64) -> Result<(), Failure> {
         let group = replica.id();
         {
             let mut books = self.books.lock();
@@ -403,7 +403,7 @@ impl Auditor {
     }
 
     /// Checks that no performance is sold by more than one group.
-    pub fn check_single_owner(&self, homes: &BTreeMap<GroupId, (Replica, u64)>) {
+    pub(crate) fn check_single_owner(&self, homes: &BTreeMap<GroupId, (Replica, u64)>) {
         let mut wrong = Vec::new();
         {
             let books = self.books.lock();
@@ -442,7 +442,7 @@ impl Auditor {
     }
 
     /// Checks that every seat's history is linearizable.
-    pub fn check_histories(&self) {
+    pub(crate) fn check_histories(&self) {
         let histories = self.books.lock().histories.clone();
         for ((performance, seat), history) in histories {
             if !is_linearizable(&history) {
@@ -457,7 +457,7 @@ impl Auditor {
 
     /// Checks the gateway's records against the orders. Exchanges move credit between the orders of a purchase, so the
     /// remaining money is compared per purchase.
-    pub fn check_money(&self, moved: &BTreeMap<String, PaymentTotals>, orders: &[Order]) {
+    pub(crate) fn check_money(&self, moved: &BTreeMap<String, PaymentTotals>, orders: &[Order]) {
         let mut purchases = BTreeMap::<OrderId, (i64, i64)>::new();
         let with_tickets = orders.iter().filter(|order| order.valid_tickets().next().is_some());
         let with_tickets: BTreeSet<OrderId> = with_tickets.map(Order::purchase_id).collect();
@@ -655,7 +655,7 @@ fn chain_heads(replica: &Replica) -> Result<Option<(u64, [u8; 64])>, Failure> {
 }
 
 /// A listener that reports every commit of one replica to the auditor.
-pub struct AuditListener {
+pub(crate) struct AuditListener {
     auditor: Auditor,
     node: NodeId,
     group: GroupId,

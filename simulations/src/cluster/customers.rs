@@ -35,7 +35,7 @@ const PAST_REQUESTS_MAX: usize = 8;
 
 /// State shared by all simulated clients.
 #[derive(Clone)]
-pub struct ClientContext {
+pub(crate) struct ClientContext {
     /// Entry points of the nodes.
     pub doors: NodeEndpoints,
     /// The auditor that checks all responses.
@@ -48,7 +48,7 @@ pub struct ClientContext {
 
 /// The phase of a run, and the clients that are still busy.
 #[derive(Debug, Default)]
-pub struct RunPhase {
+pub(crate) struct RunPhase {
     /// Set when clients must start no new work.
     pub is_closing: AtomicBool,
     /// Set when clients must stop waiting for responses.
@@ -60,23 +60,23 @@ pub struct RunPhase {
 impl RunPhase {
     /// Returns whether clients must start no new work.
     #[must_use]
-    pub fn is_closing(&self) -> bool {
+    pub(crate) fn is_closing(&self) -> bool {
         self.is_closing.load(Ordering::Relaxed)
     }
 
     /// Records a client's current activity.
-    pub fn mark_busy(&self, who: &str, what: String) {
+    pub(crate) fn mark_busy(&self, who: &str, what: String) {
         self.at_work.lock().insert(who.to_owned(), what);
     }
 
     /// Records that a client is idle.
-    pub fn mark_idle(&self, who: &str) {
+    pub(crate) fn mark_idle(&self, who: &str) {
         self.at_work.lock().remove(who);
     }
 
     /// Returns the busy clients and their activities.
     #[must_use]
-    pub fn busy_clients(&self) -> Vec<(String, String)> {
+    pub(crate) fn busy_clients(&self) -> Vec<(String, String)> {
         self.at_work.lock().iter().map(|(who, what)| (who.clone(), what.clone())).collect()
     }
 
@@ -86,7 +86,7 @@ impl RunPhase {
 }
 
 /// A client that sends requests and switches nodes when one does not respond.
-pub struct SimClient {
+pub(crate) struct SimClient {
     /// State shared by all clients.
     pub public: ClientContext,
     /// The client's random number generator.
@@ -101,12 +101,12 @@ pub struct SimClient {
 impl SimClient {
     /// Creates a client with the given name.
     #[must_use]
-    pub fn new(name: String, public: ClientContext, dice: SeededRng) -> Self {
+    pub(crate) fn new(name: String, public: ClientContext, dice: SeededRng) -> Self {
         Self { public, dice, name, reaches: |_any| true, node: None }
     }
 
     /// Sleeps for a random time between `low` and `high` milliseconds.
-    pub async fn sleep_between(&mut self, low: u64, high: u64) {
+    pub(crate) async fn sleep_between(&mut self, low: u64, high: u64) {
         sleep(Duration::from_millis(self.dice.between(low, high))).await;
     }
 
@@ -114,7 +114,7 @@ impl SimClient {
     ///
     /// # Errors
     /// Fails if there is no response.
-    pub async fn send_once(&mut self, asked: ClientRequest) -> Result<ClientResponse, RequestError> {
+    pub(crate) async fn send_once(&mut self, asked: ClientRequest) -> Result<ClientResponse, RequestError> {
         self.call_once(move |replica| respond(replica, asked)).await
     }
 
@@ -145,7 +145,7 @@ impl SimClient {
     }
 
     /// Retries a request until it gets a response. Returns `None` if the run ends first.
-    pub async fn send_with_retries(&mut self, asked: ClientRequest) -> Option<ClientResponse> {
+    pub(crate) async fn send_with_retries(&mut self, asked: ClientRequest) -> Option<ClientResponse> {
         let activity = format!("{asked:?}");
         self.call_with_retries(activity, move |replica| respond(replica, asked)).await
     }
@@ -176,7 +176,7 @@ impl SimClient {
     }
 
     /// Sends a ledger command with a new idempotency key and retries until it gets a response.
-    pub async fn send_command(&mut self, command: Command) -> Option<(Request, Result<Outcome, Refusal>)> {
+    pub(crate) async fn send_command(&mut self, command: Command) -> Option<(Request, Result<Outcome, Refusal>)> {
         let id = self.dice.next_u128();
         let request = Request { key: Some(RequestKey { id, body: id }), command };
         let result = self.send_ledger_request(request.clone()).await?;
@@ -219,7 +219,7 @@ impl SimClient {
 }
 
 /// A simulated customer.
-pub struct Customer {
+pub(crate) struct Customer {
     visitor: SimClient,
     /// Zero-price performances, sold one seat at a time. Their seat histories are checked for
     /// linearizability.
@@ -232,13 +232,13 @@ pub struct Customer {
 impl Customer {
     /// Creates a customer for the given performances.
     #[must_use]
-    pub fn new(name: String, public: ClientContext, dice: SeededRng, shows: Vec<PerformanceSpec>) -> Self {
+    pub(crate) fn new(name: String, public: ClientContext, dice: SeededRng, shows: Vec<PerformanceSpec>) -> Self {
         let (plain, lively) = shows.into_iter().partition(|show| show.price == 0);
         Self { visitor: SimClient::new(name, public, dice), plain, lively, remembered: Vec::new() }
     }
 
     /// Keeps reading seats through one node, even if it fails, until the run enters its final phase.
-    pub async fn poll_seats(mut self, node: NodeId) {
+    pub(crate) async fn poll_seats(mut self, node: NodeId) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
             self.visitor.sleep_between(10, 120).await;
@@ -248,7 +248,7 @@ impl Customer {
     }
 
     /// Buys tickets until the run enters its final phase.
-    pub async fn run(mut self) {
+    pub(crate) async fn run(mut self) {
         let stage = Arc::clone(&self.visitor.public.stage);
         while !stage.is_closing() {
             self.visitor.sleep_between(5, 250).await;

@@ -40,7 +40,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A request to a node.
 #[derive(Clone, Debug)]
-pub enum ClientRequest {
+pub(crate) enum ClientRequest {
     /// A ledger command.
     Ledger(Request),
     /// A catalog command.
@@ -67,7 +67,7 @@ pub enum ClientRequest {
 
 /// A response from a node.
 #[derive(Clone, Debug, PartialEq)]
-pub enum ClientResponse {
+pub(crate) enum ClientResponse {
     /// The result of a ledger command.
     Ledger(marquee_ledger::Answer),
     /// The result of a catalog command.
@@ -88,7 +88,7 @@ pub enum ClientResponse {
 
 /// The reason why a request has no response.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RequestError {
+pub(crate) enum RequestError {
     /// The request was not executed.
     NotDone,
     /// The request may have been executed.
@@ -102,17 +102,17 @@ type PendingRequest = Box<dyn FnOnce(Replica) -> BoxFuture<'static, ()> + Send>;
 
 /// The entry points of all nodes. Clones share them.
 #[derive(Clone, Default)]
-pub struct NodeEndpoints(Arc<Mutex<BTreeMap<NodeId, mpsc::UnboundedSender<PendingRequest>>>>);
+pub(crate) struct NodeEndpoints(Arc<Mutex<BTreeMap<NodeId, mpsc::UnboundedSender<PendingRequest>>>>);
 
 impl NodeEndpoints {
     /// Returns the nodes that accept requests.
     #[must_use]
-    pub fn nodes(&self) -> Vec<NodeId> {
+    pub(crate) fn nodes(&self) -> Vec<NodeId> {
         self.0.lock().keys().copied().collect()
     }
 
     /// Stops a node from accepting requests.
-    pub fn close(&self, node: NodeId) {
+    pub(crate) fn close(&self, node: NodeId) {
         self.0.lock().remove(&node);
     }
 
@@ -120,7 +120,7 @@ impl NodeEndpoints {
     ///
     /// # Errors
     /// Fails if there is no response.
-    pub async fn send(
+    pub(crate) async fn send(
         &self,
         node: NodeId,
         asked: ClientRequest,
@@ -154,7 +154,7 @@ impl NodeEndpoints {
     }
 
     /// Registers a node's entry point and serves requests until the node crashes.
-    pub async fn serve(self, node: NodeId, replica: Replica) {
+    pub(crate) async fn serve(self, node: NodeId, replica: Replica) {
         let (sender, mut visits) = mpsc::unbounded_channel::<PendingRequest>();
         self.0.lock().insert(node, sender);
         while let Some(request) = visits.recv().await {
@@ -332,7 +332,7 @@ fn parse_seat(text: &str) -> Option<SeatState> {
 
 /// Executes forwarded requests on this node's replicas, in place of the HTTP servers. It implements two HTTP
 /// requests itself: seat reads and box office actions.
-pub struct LocalRpcHandler(pub std::sync::Weak<NodeContext>);
+pub(crate) struct LocalRpcHandler(pub std::sync::Weak<NodeContext>);
 
 impl LocalRpcHandler {
     fn replica(&self, group: GroupId) -> Option<Replica> {
@@ -401,7 +401,7 @@ async fn get_seat(replica: Option<&Replica>, target: &str) -> Reply {
 ///
 /// # Errors
 /// Fails if the storage cannot be read.
-pub fn seat_state(
+pub(crate) fn seat_state(
     replica: &Replica,
     performance: PerformanceId,
     seat: SeatIndex,

@@ -17,13 +17,13 @@ use marquee_replication::testing::SeededRng;
 use parking_lot::Mutex;
 
 /// The payment method that succeeds.
-pub const CARD_OK: &str = "card_ok";
+pub(crate) const CARD_OK: &str = "card_ok";
 /// The payment method that is declined.
-pub const CARD_DECLINED: &str = "card_declined";
+pub(crate) const CARD_DECLINED: &str = "card_declined";
 /// The payment method that succeeds after a delay.
-pub const CARD_SLOW: &str = "card_slow";
+pub(crate) const CARD_SLOW: &str = "card_slow";
 /// The payment method that succeeds, but whose first refund fails.
-pub const CARD_REFUND_FAILS: &str = "card_refund_fails";
+pub(crate) const CARD_REFUND_FAILS: &str = "card_refund_fails";
 
 /// Number of requests after which a slow payment succeeds.
 const SLOW_PAYMENT_POLLS: u32 = 2;
@@ -32,7 +32,7 @@ const RESPONSE_MS_MAX: u64 = 80;
 
 /// The simulated gateway. Clones share its records.
 #[derive(Clone)]
-pub struct SimulatedGateway(Arc<Mutex<GatewayState>>);
+pub(crate) struct SimulatedGateway(Arc<Mutex<GatewayState>>);
 
 struct GatewayState {
     dice: SeededRng,
@@ -71,7 +71,7 @@ struct RefundRecord {
 
 /// The amounts moved for an order, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct PaymentTotals {
+pub(crate) struct PaymentTotals {
     /// Amount charged.
     pub captured: i64,
     /// Amount refunded.
@@ -81,7 +81,7 @@ pub struct PaymentTotals {
 impl SimulatedGateway {
     /// Creates a gateway that loses `lost_per_mille` calls per thousand.
     #[must_use]
-    pub fn new(dice: SeededRng, lost_per_mille: u64) -> Self {
+    pub(crate) fn new(dice: SeededRng, lost_per_mille: u64) -> Self {
         let (intents, refunds) = (BTreeMap::new(), BTreeMap::new());
         let (reused_keys, rules) = (BTreeSet::new(), RefundRules::default());
         Self(Arc::new(Mutex::new(GatewayState {
@@ -104,7 +104,7 @@ impl SimulatedGateway {
     }
 
     /// Stops losing calls.
-    pub fn heal(&self) {
+    pub(crate) fn heal(&self) {
         self.set_loss(0);
     }
 
@@ -114,7 +114,7 @@ impl SimulatedGateway {
 
     /// Returns the amounts moved for each order, keyed by order id.
     #[must_use]
-    pub fn totals_by_order(&self) -> BTreeMap<String, PaymentTotals> {
+    pub(crate) fn totals_by_order(&self) -> BTreeMap<String, PaymentTotals> {
         let book = self.0.lock();
         let mut moved: BTreeMap<String, PaymentTotals> = BTreeMap::new();
         for charged in book.intents.values() {

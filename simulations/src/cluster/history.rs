@@ -10,11 +10,11 @@
 use std::collections::BTreeSet;
 
 /// Identifies the owner of a seat by the secret of the request that held it.
-pub type OwnerId = u128;
+pub(crate) type OwnerId = u128;
 
 /// A seat's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum SeatState {
+pub(crate) enum SeatState {
     /// Available for sale.
     Free,
     /// Held by the given owner.
@@ -25,7 +25,7 @@ pub enum SeatState {
 
 /// An operation requested on a seat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SeatAction {
+pub(crate) enum SeatAction {
     /// Hold the seat for the given owner.
     Hold(OwnerId),
     /// Book the seat that the given owner holds.
@@ -40,7 +40,7 @@ pub enum SeatAction {
 
 /// The response to an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reply {
+pub(crate) enum Reply {
     /// The operation succeeded.
     Done,
     /// The operation is not possible in the seat's state.
@@ -51,7 +51,7 @@ pub enum Reply {
 
 /// One operation of a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Operation {
+pub(crate) struct Operation {
     /// Logical start time. Times are unique and increasing.
     pub begun: u64,
     /// Logical time and content of the response, or `None` if there was no response.
@@ -82,7 +82,7 @@ impl SeatAction {
 
 /// Returns whether the operations are linearizable on an initially free seat.
 #[must_use]
-pub fn is_linearizable(operations: &[Operation]) -> bool {
+pub(crate) fn is_linearizable(operations: &[Operation]) -> bool {
     let mut operations = operations.to_vec();
     // An unanswered read does not constrain the history.
     operations.retain(|operation| operation.answered.is_some() || operation.wish != SeatAction::Look);

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 /// Contents of the file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StartRecords {
+pub(crate) struct StartRecords {
     start: Option<StartRecord>,
     met: BTreeMap<NodeId, NodeStart>,
 }
@@ -19,7 +19,7 @@ pub struct StartRecords {
 impl StartRecords {
     /// Returns whether this copy is outdated, because peers have seen the later start recorded in `latest`.
     #[must_use]
-    pub fn is_outdated_by(&self, latest: &Self) -> bool {
+    pub(crate) fn is_outdated_by(&self, latest: &Self) -> bool {
         let number = |kept: &Self| kept.start.map(|kept| kept.start.number);
         latest.start.is_some_and(|latest| latest.is_known) && number(self) < number(latest)
     }
@@ -27,7 +27,7 @@ impl StartRecords {
 
 /// The simulated file. Writes are atomic. Clones share the same file.
 #[derive(Clone, Debug)]
-pub struct IdentityFile {
+pub(crate) struct IdentityFile {
     kept: Arc<Mutex<StartRecords>>,
     power: PowerSupply,
 }
@@ -35,27 +35,27 @@ pub struct IdentityFile {
 impl IdentityFile {
     /// Creates a file with the given contents that is writable while `power` is on.
     #[must_use]
-    pub fn new(kept: StartRecords, power: &PowerSupply) -> Self {
+    pub(crate) fn new(kept: StartRecords, power: &PowerSupply) -> Self {
         Self { kept: Arc::new(Mutex::new(kept)), power: power.clone() }
     }
 
     /// Returns the file's contents.
     #[must_use]
-    pub fn contents(&self) -> StartRecords {
+    pub(crate) fn contents(&self) -> StartRecords {
         self.kept.lock().clone()
     }
 
     /// Assigns and stores the counter and nonce that identify the current run of the node. `nonce` must be
     /// unique.
     #[must_use]
-    pub fn record_start(&self, nonce: u64) -> NodeStart {
+    pub(crate) fn record_start(&self, nonce: u64) -> NodeStart {
         let next = StartRecord::next_after(self.kept.lock().start, 1, nonce);
         self.write(|kept| kept.start = Some(next));
         next.start
     }
 
     /// Records that a peer has seen the node's current restart counter.
-    pub fn mark_start_known(&self) {
+    pub(crate) fn mark_start_known(&self) {
         self.write(|kept| {
             if let Some(start) = &mut kept.start {
                 start.is_known = true;
@@ -65,12 +65,12 @@ impl IdentityFile {
 
     /// Returns the last restart counter seen from each peer.
     #[must_use]
-    pub fn peer_starts(&self) -> BTreeMap<NodeId, NodeStart> {
+    pub(crate) fn peer_starts(&self) -> BTreeMap<NodeId, NodeStart> {
         self.kept.lock().met.clone()
     }
 
     /// Stores the last restart counter seen from each peer.
-    pub fn store_peer_starts(&self, met: BTreeMap<NodeId, NodeStart>) {
+    pub(crate) fn store_peer_starts(&self, met: BTreeMap<NodeId, NodeStart>) {
         self.write(|kept| kept.met = met);
     }
 

@@ -39,25 +39,25 @@
 //! binary does so. It also runs each seed in its own process, so that process-wide counters are the same in
 //! every run.
 
-pub mod admin;
-pub mod auditor;
+pub(crate) mod admin;
+pub(crate) mod auditor;
 pub mod commerce;
 mod convergence;
 pub mod customers;
 mod faults;
-pub mod frontend;
+pub(crate) mod frontend;
 pub mod gateway;
-pub mod history;
-pub mod identity_file;
+pub(crate) mod history;
+pub(crate) mod identity_file;
 mod journal;
 pub mod office;
-pub mod pipeline_faults;
+pub(crate) mod pipeline_faults;
 pub mod plan;
 pub mod recovery;
 pub mod script;
 mod season;
 pub mod self_repair;
-pub mod sim_node;
+pub(crate) mod sim_node;
 pub mod situation;
 pub mod trace;
 mod waits;

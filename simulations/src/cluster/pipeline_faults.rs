@@ -14,7 +14,7 @@ const HANG_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Controls the commit pipeline of one node. Clones share the same state.
 #[derive(Clone)]
-pub struct PipelineFaults(Arc<Mutex<PipelineFaultState>>);
+pub(crate) struct PipelineFaults(Arc<Mutex<PipelineFaultState>>);
 
 struct PipelineFaultState {
     dice: SeededRng,
@@ -31,7 +31,7 @@ struct PipelineFaultState {
 impl PipelineFaults {
     /// Creates a pipeline control with random delays of up to `step_ms_max` per step.
     #[must_use]
-    pub fn new(dice: SeededRng, step_ms_max: u64) -> Self {
+    pub(crate) fn new(dice: SeededRng, step_ms_max: u64) -> Self {
         Self(Arc::new(Mutex::new(PipelineFaultState {
             dice,
             step_ms_max,
@@ -43,17 +43,17 @@ impl PipelineFaults {
     }
 
     /// Sets the maximum delay for future steps.
-    pub fn set_step_ms_max(&self, step_ms_max: u64) {
+    pub(crate) fn set_step_ms_max(&self, step_ms_max: u64) {
         self.0.lock().step_ms_max = step_ms_max;
     }
 
     /// Stops the pipeline permanently at `step`, after it has passed that step `passes` times.
-    pub fn crash_at(&self, step: PipelineStep, passes: u64) {
+    pub(crate) fn crash_at(&self, step: PipelineStep, passes: u64) {
         self.0.lock().crash_at = Some((step, passes));
     }
 
     /// Stops the pipeline permanently between a state commit and its responses if `is_due` returns true.
-    pub fn crash_if(&self, is_due: impl Fn() -> bool + Send + 'static) {
+    pub(crate) fn crash_if(&self, is_due: impl Fn() -> bool + Send + 'static) {
         self.0.lock().crash_if = Some(Box::new(is_due));
     }
 
@@ -68,7 +68,7 @@ impl PipelineFaults {
 
     /// Returns whether the pipeline has stopped permanently.
     #[must_use]
-    pub fn has_crashed(&self) -> bool {
+    pub(crate) fn has_crashed(&self) -> bool {
         self.0.lock().has_crashed
     }
 }

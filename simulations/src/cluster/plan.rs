@@ -11,7 +11,7 @@ const HOUR_MS: i64 = 3_600_000;
 
 /// Everything that a seed decides before the run starts.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub(crate) struct Plan {
     /// Number of nodes when sales start.
     pub nodes: u64,
     /// Target number of replicas per group.
@@ -195,7 +195,7 @@ pub enum Fault {
 
 /// A node that skips one command of one log entry in every group that it does not lead at that time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DivergingNode {
+pub(crate) struct DivergingNode {
     /// The faulty node.
     pub node: NodeId,
     /// Index of the affected entry.
@@ -225,7 +225,7 @@ pub struct PlanConstraints {
 impl Plan {
     /// Generates the plan for a seed.
     #[must_use]
-    pub fn new(seed: u64, wishes: PlanConstraints) -> Self {
+    pub(crate) fn new(seed: u64, wishes: PlanConstraints) -> Self {
         let mut dice = SeededRng::new(seed);
         let nodes = wishes.nodes.unwrap_or(match dice.next_below(10) {
             0..5 => 3,
@@ -279,14 +279,14 @@ impl Plan {
 
     /// Returns the highest feature level that a node supports after it has been started `starts` times.
     #[must_use]
-    pub fn level_max(&self, node: NodeId, starts: u64) -> Level {
+    pub(crate) fn level_max(&self, node: NodeId, starts: u64) -> Level {
         if self.begins_earlier && node.0 <= self.nodes && starts == 1 { Level::FIRST } else { levels::LATEST }
     }
 
     /// Returns a node's local ledger options for one start. They are random, except on the first node, whose
     /// options initialize the cluster. Nodes at the first feature level all need the same options.
     #[must_use]
-    pub fn ledger_options(&self, node: NodeId, mut dice: SeededRng) -> marquee_ledger::Options {
+    pub(crate) fn ledger_options(&self, node: NodeId, mut dice: SeededRng) -> marquee_ledger::Options {
         let usual = marquee_ledger::Options::default();
         if self.begins_earlier || node == NodeId(1) {
             return usual;

@@ -66,7 +66,7 @@ const WAN_ROUND_TRIP: Duration = Duration::from_millis(250);
 
 /// Returns the round-trip time on which nodes base their timeouts, unless a fault overrides it.
 #[must_use]
-pub const fn default_round_trip(wan: bool) -> Duration {
+pub(crate) const fn default_round_trip(wan: bool) -> Duration {
     if wan { WAN_ROUND_TRIP } else { Duration::ZERO }
 }
 /// Delay before retrying a group that failed to open. Same as in production.
@@ -74,7 +74,7 @@ const REOPEN_DELAY: Duration = Duration::from_secs(2);
 
 /// Startup settings of a node.
 #[derive(Clone)]
-pub struct Settings {
+pub(crate) struct Settings {
     /// The node's id.
     pub node: NodeId,
     /// Number of starts, including this one.
@@ -107,7 +107,7 @@ pub struct Settings {
 
 /// A node's simulated environment.
 #[derive(Clone)]
-pub struct NodeEnvironment {
+pub(crate) struct NodeEnvironment {
     /// The simulated network.
     pub network: MemoryNetwork,
     /// Entry points for client requests.
@@ -120,7 +120,7 @@ pub struct NodeEnvironment {
 
 /// A node's simulated files.
 #[derive(Clone)]
-pub struct Disks {
+pub(crate) struct Disks {
     /// The disk for `log.redb`.
     pub log: SimulatedDisk,
     /// The disk for `state.redb`.
@@ -132,7 +132,7 @@ pub struct Disks {
 }
 
 /// A running node.
-pub struct SimNode {
+pub(crate) struct SimNode {
     runtime: Runtime,
     /// The runtime's time when the node started.
     began: Instant,
@@ -150,7 +150,7 @@ pub struct SimNode {
 
 /// The parts of a node that the simulation driver can observe.
 #[derive(Default)]
-pub struct ObservedState {
+pub(crate) struct ObservedState {
     context: OnceLock<Arc<NodeContext>>,
     membership: OnceLock<Membership>,
     /// The outbox of the node's own group.
@@ -162,13 +162,13 @@ pub struct ObservedState {
 impl ObservedState {
     /// Returns the node's replicas.
     #[must_use]
-    pub fn replicas(&self) -> Vec<Replica> {
+    pub(crate) fn replicas(&self) -> Vec<Replica> {
         self.context.get().map(|context| context.replicas()).unwrap_or_default()
     }
 
     /// Returns the context shared by the node's replicas, once it exists.
     #[must_use]
-    pub fn context(&self) -> Option<&Arc<NodeContext>> {
+    pub(crate) fn context(&self) -> Option<&Arc<NodeContext>> {
         self.context.get()
     }
 
@@ -191,13 +191,13 @@ impl ObservedState {
 
     /// Returns whether the node has opened its own group.
     #[must_use]
-    pub fn is_open(&self) -> bool {
+    pub(crate) fn is_open(&self) -> bool {
         self.is_open.load(Ordering::Relaxed)
     }
 
     /// Returns the reason why the node failed to open or stopped.
     #[must_use]
-    pub fn failure(&self) -> Option<String> {
+    pub(crate) fn failure(&self) -> Option<String> {
         self.failure.lock().clone()
     }
 
@@ -211,7 +211,7 @@ impl SimNode {
     ///
     /// # Errors
     /// Fails if the runtime cannot be created.
-    pub fn start(
+    pub(crate) fn start(
         settings: Settings,
         surroundings: NodeEnvironment,
         disks: Disks,
@@ -263,7 +263,7 @@ impl SimNode {
 
     /// Runs the node until the simulation's clock reaches `now_ms`. After a pause, the node's clock jumps
     /// forward.
-    pub fn run_until(&self, now_ms: u64) {
+    pub(crate) fn run_until(&self, now_ms: u64) {
         let until = self.began + Duration::from_millis(now_ms.saturating_sub(self.born_ms));
         self.runtime.block_on(async {
             let missed = until.saturating_duration_since(Instant::now()).saturating_sub(TIME_SLICE);
@@ -280,7 +280,7 @@ impl SimNode {
     }
 
     /// Sets the timeouts of the node's follower replicas to suit the given round-trip time.
-    pub fn assume_round_trip(&self, round_trip: Duration) {
+    pub(crate) fn assume_round_trip(&self, round_trip: Duration) {
         let fits = timeouts_for_round_trip(round_trip);
         for replica in self.seen.replicas().into_iter().filter(|replica| replica.group().timeouts() != fits) {
             let seen = Arc::clone(&self.seen);
@@ -295,7 +295,7 @@ impl SimNode {
 
     /// Crashes the node immediately and returns its disks.
     #[must_use]
-    pub fn crash(self) -> Disks {
+    pub(crate) fn crash(self) -> Disks {
         self.power.cut();
         let Self { runtime, seen, disks, .. } = self;
         // Drop the tasks first, then the replicas, which form reference cycles.
@@ -312,14 +312,14 @@ impl SimNode {
 
 /// Returns a placeholder socket address for a node. The simulated network ignores it.
 #[must_use]
-pub fn node_address(node: NodeId) -> SocketAddr {
+pub(crate) fn node_address(node: NodeId) -> SocketAddr {
     let [.., high, low] = node.0.to_be_bytes();
     SocketAddr::from(([10, 0, high, low], 4_433))
 }
 
 /// Returns a node's entry for the directory.
 #[must_use]
-pub fn node_facts(node: NodeId, name: &str) -> NodeDescription {
+pub(crate) fn node_facts(node: NodeId, name: &str) -> NodeDescription {
     NodeDescription {
         name: name.to_owned(),
         region: format!("region-{}", node.0 % 3),
@@ -332,7 +332,7 @@ pub fn node_facts(node: NodeId, name: &str) -> NodeDescription {
 
 /// Returns a node's name.
 #[must_use]
-pub fn node_name(node: NodeId) -> String {
+pub(crate) fn node_name(node: NodeId) -> String {
     format!("node-{}", node.0)
 }
 
@@ -661,7 +661,7 @@ impl GroupManager {
 }
 
 /// The runtime for simulated clients, which run outside any node.
-pub struct ClientRuntime {
+pub(crate) struct ClientRuntime {
     runtime: Runtime,
     began: Instant,
 }
@@ -671,7 +671,7 @@ impl ClientRuntime {
     ///
     /// # Errors
     /// Fails if the runtime cannot be created.
-    pub fn new() -> std::io::Result<Self> {
+    pub(crate) fn new() -> std::io::Result<Self> {
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?;
         let began = {
@@ -682,16 +682,16 @@ impl ClientRuntime {
     }
 
     /// Spawns a client task.
-    pub fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
+    pub(crate) fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
         self.runtime.spawn(work);
     }
 
     /// Runs all client tasks until the simulation's clock reaches `now_ms`.
-    pub fn run_until(&self, now_ms: u64) {
+    pub(crate) fn run_until(&self, now_ms: u64) {
         let until = self.began + Duration::from_millis(now_ms);
         self.runtime.block_on(async { tokio::time::sleep_until(until).await });
     }
 }
 
 /// Running nodes by id.
-pub type RunningNodes = BTreeMap<NodeId, SimNode>;
+pub(crate) type RunningNodes = BTreeMap<NodeId, SimNode>;

@@ -18,7 +18,7 @@ pub fn now_ms() -> u64 {
 
 /// The trace of a run. Clones append to the same trace.
 #[derive(Clone)]
-pub struct Trace(Arc<Mutex<TraceState>>);
+pub(crate) struct Trace(Arc<Mutex<TraceState>>);
 
 struct TraceState {
     hasher: blake3::Hasher,
@@ -30,19 +30,19 @@ struct TraceState {
 impl Trace {
     /// Creates an empty trace. If `is_told` is set, lines are also printed to standard output.
     #[must_use]
-    pub fn new(is_told: bool) -> Self {
+    pub(crate) fn new(is_told: bool) -> Self {
         let hasher = blake3::Hasher::new();
         Self(Arc::new(Mutex::new(TraceState { hasher, lines: 0, now_ms: 0, is_told })))
     }
 
     /// Sets the timestamp for subsequent lines.
-    pub fn set_now(&self, now_ms: u64) {
+    pub(crate) fn set_now(&self, now_ms: u64) {
         NOW_MS.store(now_ms, Ordering::Relaxed);
         self.0.lock().now_ms = now_ms;
     }
 
     /// Appends a line.
-    pub fn note(&self, line: fmt::Arguments<'_>) {
+    pub(crate) fn note(&self, line: fmt::Arguments<'_>) {
         let mut inner = self.0.lock();
         let line = format!("{:>8} {line}\n", inner.now_ms);
         inner.hasher.update(line.as_bytes());
@@ -55,7 +55,7 @@ impl Trace {
 
     /// Returns the hash of all lines and their number.
     #[must_use]
-    pub fn hash(&self) -> (String, u64) {
+    pub(crate) fn hash(&self) -> (String, u64) {
         let inner = self.0.lock();
         (inner.hasher.finalize().to_hex()[..32].to_owned(), inner.lines)
     }

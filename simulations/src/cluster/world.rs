@@ -226,7 +226,7 @@ pub(super) struct GroupLeader {
 }
 
 /// The state of one simulation run.
-pub struct World {
+pub(crate) struct World {
     pub(super) plan: Plan,
     pub(super) options: Options,
     pub(super) trace: Trace,

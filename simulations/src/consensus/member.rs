@@ -39,7 +39,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Startup configuration of a member.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct MemberConfig {
+pub(crate) struct MemberConfig {
     node: u64,
     folder: PathBuf,
     addresses: Vec<SocketAddr>,

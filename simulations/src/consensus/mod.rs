@@ -14,7 +14,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 /// Size of a command in bytes, equal to etcd's key and value combined.
-pub const COMMAND_BYTES: usize = 64;
+pub(crate) const COMMAND_BYTES: usize = 64;
 
 /// The workload that each command performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]

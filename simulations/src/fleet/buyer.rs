@@ -22,7 +22,7 @@ pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A completed purchase and its timing.
 #[derive(Debug)]
-pub struct CompletedPurchase {
+pub(crate) struct CompletedPurchase {
     /// The order and its seats.
     pub possession: AcquiredSeats,
     /// Index of the node that responded.
@@ -37,7 +37,7 @@ pub struct CompletedPurchase {
 
 /// The record of all buyers' results.
 #[derive(Debug, Default)]
-pub struct PurchaseLog {
+pub(crate) struct PurchaseLog {
     /// Purchases in order of acknowledgment.
     pub bought: Vec<CompletedPurchase>,
     /// Status and code of each definite rejection. There should be none.
@@ -48,7 +48,7 @@ pub struct PurchaseLog {
 
 /// A set of running buyers.
 #[derive(Debug)]
-pub struct Buyers {
+pub(crate) struct Buyers {
     book: Arc<Mutex<PurchaseLog>>,
     tasks: JoinSet<()>,
     stop: CancellationToken,
@@ -58,7 +58,7 @@ impl Buyers {
     /// Starts `each` buyers at each node. They buy single seats for one performance. `run` makes their
     /// idempotency keys unique.
     #[must_use]
-    pub fn start(nodes: &[SocketAddr], each: usize, performance: &str, run: &str) -> Self {
+    pub(crate) fn start(nodes: &[SocketAddr], each: usize, performance: &str, run: &str) -> Self {
         let (book, stop) = (Arc::<Mutex<PurchaseLog>>::default(), CancellationToken::new());
         let mut tasks = JoinSet::new();
         for buyer in 0..nodes.len() * each {
@@ -77,13 +77,13 @@ impl Buyers {
 
     /// Returns the number of completed purchases.
     #[must_use]
-    pub fn purchase_count(&self) -> usize {
+    pub(crate) fn purchase_count(&self) -> usize {
         lock(&self.book).bought.len()
     }
 
     /// Returns whether a purchase that started after `instant` has completed.
     #[must_use]
-    pub fn has_bought_since(&self, instant: Instant) -> bool {
+    pub(crate) fn has_bought_since(&self, instant: Instant) -> bool {
         lock(&self.book).bought.iter().rev().any(|bought| bought.asked_at > instant)
     }
 
@@ -93,7 +93,7 @@ impl Buyers {
     }
 
     /// Lets every buyer finish its current purchase and returns the results.
-    pub async fn stop(mut self) -> PurchaseLog {
+    pub(crate) async fn stop(mut self) -> PurchaseLog {
         self.stop.cancel();
         while self.tasks.join_next().await.is_some() {}
         std::mem::take(&mut *lock(&self.book))

@@ -48,7 +48,7 @@ impl Fault {
 
     /// Returns whether the fault requires links that can be cut.
     #[must_use]
-    pub const fn cuts_links(self) -> bool {
+    pub(crate) const fn cuts_links(self) -> bool {
         matches!(self, Self::Cut | Self::Deaf)
     }
 }
@@ -121,7 +121,7 @@ impl SaleOptions {
 ///
 /// # Errors
 /// Fails if the cluster does not form, sales do not resume, or a ledger fails verification.
-pub async fn sell_with_faults(
+pub(crate) async fn sell_with_faults(
     program: Executable,
     data: &Path,
     faults: &[(Fault, u32)],

@@ -25,7 +25,7 @@ use anyhow::{Context as _, ensure};
 use marquee_launcher::Process;
 use serde_json::{Value, json};
 
-pub use self::network::FleetNetwork;
+pub(crate) use self::network::FleetNetwork;
 use crate::load::session::Session;
 use crate::node::Login;
 
@@ -289,7 +289,7 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if the [network](FleetNetwork) does not use namespaces.
-    pub fn cut_link(&self, from: u8, to: u8) -> anyhow::Result<()> {
+    pub(crate) fn cut_link(&self, from: u8, to: u8) -> anyhow::Result<()> {
         self.ground.cut_link(from, self.process(to)?.pid())
     }
 
@@ -297,7 +297,7 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if the [network](FleetNetwork) does not use namespaces.
-    pub fn isolate(&self, member: u8) -> anyhow::Result<()> {
+    pub(crate) fn isolate(&self, member: u8) -> anyhow::Result<()> {
         for other in self.running().filter(|other| *other != member) {
             self.cut_link(member, other)?;
             self.cut_link(other, member)?;
@@ -309,7 +309,7 @@ impl Fleet {
     ///
     /// # Errors
     /// Fails if the firewall rules cannot be removed.
-    pub fn heal(&self) -> anyhow::Result<()> {
+    pub(crate) fn heal(&self) -> anyhow::Result<()> {
         self.members.values().try_for_each(|member| self.ground.heal(member.pid()))
     }
 

@@ -38,7 +38,7 @@ impl FleetNetwork {
     ///
     /// # Errors
     /// Fails if no subnet is free.
-    pub fn choose() -> anyhow::Result<Self> {
+    pub(crate) fn choose() -> anyhow::Result<Self> {
         // Several fleets may run at once, so take the first free subnet.
         let first = std::process::id() as u8;
         if !rustix::process::geteuid().is_root()

@@ -39,7 +39,7 @@ pub struct PurchaseParams {
 
 /// The result of a customer's operation.
 #[derive(Debug)]
-pub enum CustomerResult {
+pub(crate) enum CustomerResult {
     /// The operation succeeded.
     Got(AcquiredSeats),
     /// The node rejected a request.
@@ -66,7 +66,7 @@ pub struct AcquiredSeats {
 
 /// A connection with reusable buffers, used by one customer at a time.
 #[derive(Debug)]
-pub struct Customer<'a> {
+pub(crate) struct Customer<'a> {
     wish: &'a PurchaseParams,
     connection: Connection,
     path: String,
@@ -81,19 +81,19 @@ pub struct Customer<'a> {
 impl<'a> Customer<'a> {
     /// Creates a customer on a connection.
     #[must_use]
-    pub fn new(wish: &'a PurchaseParams, connection: Connection) -> Self {
+    pub(crate) fn new(wish: &'a PurchaseParams, connection: Connection) -> Self {
         let [path, key, body, hold, token] = [const { String::new() }; 5];
         Self { wish, connection, path, key, body, hold, token, is_patient: true }
     }
 
     /// Returns whether the connection can serve another customer.
     #[must_use]
-    pub fn is_usable(&self) -> bool {
+    pub(crate) fn is_usable(&self) -> bool {
         self.connection.is_usable()
     }
 
     /// Performs the operation of the run's `nth` customer.
-    pub async fn run(&mut self, nth: u64, errand: CustomerTask) -> CustomerResult {
+    pub(crate) async fn run(&mut self, nth: u64, errand: CustomerTask) -> CustomerResult {
         // A waiting room recognizes a guest by IP address. A node that trusts 127.0.0.1 as a proxy sees one for each
         // customer. They are loopback addresses, so `limits.loopback_exempt` covers them.
         self.connection.forward_for(Ipv4Addr::from_bits(0x7f80_0000 | (nth as u32 & 0x007f_ffff)));
@@ -262,7 +262,7 @@ impl OrderProgress {
 
 /// Returns whether the order has tickets and all of them are valid and have a code.
 #[must_use]
-pub fn has_valid_tickets(order: &Order<'_>) -> bool {
+pub(crate) fn has_valid_tickets(order: &Order<'_>) -> bool {
     let valid = |ticket: &super::responses::Ticket<'_>| {
         ticket.status == "valid" && ticket.code.as_deref().is_some_and(|code| !code.is_empty())
     };

@@ -13,7 +13,7 @@ const INITIAL_SLICE_DURATION: Duration = Duration::from_millis(50);
 
 /// A recorder shared by all customers of a run.
 #[derive(Debug)]
-pub struct Meter {
+pub(crate) struct Meter {
     began: Instant,
     ended: AtomicU64,
     counts: Mutex<LoadStats>,
@@ -51,7 +51,7 @@ fn histogram() -> Histogram<u64> {
 impl Meter {
     /// Creates a meter for a run that starts at `began`.
     #[must_use]
-    pub fn start(began: Instant) -> Self {
+    pub(crate) fn start(began: Instant) -> Self {
         let counts = LoadStats {
             latency_us: histogram(),
             slices: Vec::new(),
@@ -68,25 +68,25 @@ impl Meter {
 
     /// Returns the start time of the run.
     #[must_use]
-    pub fn started_at(&self) -> Instant {
+    pub(crate) fn started_at(&self) -> Instant {
         self.began
     }
 
     /// Returns the number of customers that have finished, with any outcome.
     #[must_use]
-    pub fn finished_count(&self) -> u64 {
+    pub(crate) fn finished_count(&self) -> u64 {
         self.ended.load(Ordering::Relaxed)
     }
 
     /// Records a successful operation that was scheduled for `due`.
-    pub fn record_success(&self, due: Instant) {
+    pub(crate) fn record_success(&self, due: Instant) {
         let at = Instant::now();
         self.ended.fetch_add(1, Ordering::Relaxed);
         self.counts().record_success(at.duration_since(due), at.duration_since(self.began));
     }
 
     /// Records a rejection with its status and problem code.
-    pub fn record_rejection(&self, status: u16, code: String) {
+    pub(crate) fn record_rejection(&self, status: u16, code: String) {
         self.ended.fetch_add(1, Ordering::Relaxed);
         let mut counts = self.counts();
         counts.status_5xx += u64::from(status >= 500);
@@ -94,7 +94,7 @@ impl Meter {
     }
 
     /// Records a request that got no response.
-    pub fn record_no_response(&self, because: impl FnOnce() -> String) {
+    pub(crate) fn record_no_response(&self, because: impl FnOnce() -> String) {
         self.ended.fetch_add(1, Ordering::Relaxed);
         let mut counts = self.counts();
         counts.unanswered += 1;
@@ -103,7 +103,7 @@ impl Meter {
 
     /// Returns the final results.
     #[must_use]
-    pub fn finish(self) -> LoadStats {
+    pub(crate) fn finish(self) -> LoadStats {
         self.counts.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -158,7 +158,7 @@ impl LoadStats {
 
     /// Returns the latency of successful operations at quantile `share`, in milliseconds.
     #[must_use]
-    pub fn latency_ms(&self, share: f64) -> f64 {
+    pub(crate) fn latency_ms(&self, share: f64) -> f64 {
         self.latency_us.value_at_quantile(share) as f64 / 1_000.0
     }
 }

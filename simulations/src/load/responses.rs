@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 /// A granted hold.
 #[derive(Debug, Deserialize)]
-pub struct HoldResponse<'a> {
+pub(crate) struct HoldResponse<'a> {
     /// Id of the hold.
     #[serde(borrow)]
     pub id: &'a str,
@@ -19,7 +19,7 @@ pub struct HoldResponse<'a> {
 
 /// A seat of a hold.
 #[derive(Debug, Deserialize)]
-pub struct HeldSeat<'a> {
+pub(crate) struct HeldSeat<'a> {
     /// Id of the seat.
     pub id: &'a str,
 }
@@ -35,7 +35,7 @@ pub(super) struct QueuePlace {
 
 /// An order.
 #[derive(Debug, Deserialize)]
-pub struct Order<'a> {
+pub(crate) struct Order<'a> {
     /// Id of the order.
     pub id: &'a str,
     /// Status of the order: `booked` once it is paid.
@@ -50,7 +50,7 @@ pub struct Order<'a> {
 
 /// A ticket of an order.
 #[derive(Debug, Deserialize)]
-pub struct Ticket<'a> {
+pub(crate) struct Ticket<'a> {
     /// Status of the ticket: `valid` if it grants admission.
     pub status: &'a str,
     /// Name of the section.
@@ -69,7 +69,7 @@ pub struct Ticket<'a> {
 
 /// A problem document.
 #[derive(Debug, Deserialize)]
-pub struct Problem<'a> {
+pub(crate) struct Problem<'a> {
     /// The stable problem code.
     #[serde(borrow)]
     pub code: Cow<'a, str>,
@@ -77,7 +77,7 @@ pub struct Problem<'a> {
 
 /// The live seat map of a performance.
 #[derive(Debug, Deserialize)]
-pub struct SeatMap<'a> {
+pub(crate) struct SeatMap<'a> {
     /// All seats with their status.
     #[serde(borrow)]
     pub seats: Vec<Seat<'a>>,
@@ -85,7 +85,7 @@ pub struct SeatMap<'a> {
 
 /// A seat of a performance.
 #[derive(Debug, Deserialize)]
-pub struct Seat<'a> {
+pub(crate) struct Seat<'a> {
     /// Id of the seat.
     pub id: &'a str,
     /// Name of the section.
@@ -103,7 +103,7 @@ pub struct Seat<'a> {
 
 /// Returns the code of a problem document, or `status-NNN` if the body cannot be parsed.
 #[must_use]
-pub fn problem_code(status: u16, body: &[u8]) -> String {
+pub(crate) fn problem_code(status: u16, body: &[u8]) -> String {
     match serde_json::from_slice::<Problem<'_>>(body) {
         Ok(problem) => problem.code.into_owned(),
         Err(_unreadable) => format!("status-{status}"),

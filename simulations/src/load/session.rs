@@ -46,7 +46,7 @@ impl Session {
     ///
     /// # Errors
     /// Fails if the node is unreachable.
-    pub async fn open_another(&self) -> anyhow::Result<Self> {
+    pub(crate) async fn open_another(&self) -> anyhow::Result<Self> {
         let connection = Connection::open(self.address).await?;
         Ok(Self { address: self.address, connection, bearer: self.bearer.clone() })
     }

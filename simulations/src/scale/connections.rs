@@ -16,7 +16,7 @@ const KEEP_ALIVE_BYTES: u64 = 130;
 
 /// The cost of connections in the whole cluster during some period.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct ConnectionCosts {
+pub(crate) struct ConnectionCosts {
     /// Number of connections opened.
     pub handshakes: u64,
     /// Bytes sent to open and close them.

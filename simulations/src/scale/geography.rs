@@ -65,7 +65,7 @@ pub fn city(node: u64) -> &'static str {
 
 /// Returns the one-way delay between two nodes, without jitter.
 #[must_use]
-pub fn delay(from: u64, to: u64) -> Duration {
+pub(crate) fn delay(from: u64, to: u64) -> Duration {
     let km = great_circle_km(node_city(from), node_city(to));
     DELAY_MIN + Duration::from_secs_f64(km * CABLE_DETOUR_FACTOR / FIBER_KM_PER_S)
 }

@@ -7,7 +7,7 @@
 
 pub mod cluster;
 pub mod connections;
-pub mod geography;
+pub(crate) mod geography;
 pub mod network;
 mod periodic;
 pub mod plot;

@@ -29,7 +29,7 @@ const FRAMES_IN_FLIGHT_MAX: usize = 16;
 
 /// The network shared by all nodes. Clones refer to the same network.
 #[derive(Clone)]
-pub struct WorldNetwork(Arc<SharedNetwork>);
+pub(crate) struct WorldNetwork(Arc<SharedNetwork>);
 
 struct SharedNetwork {
     state: Mutex<State>,
@@ -60,7 +60,7 @@ impl fmt::Debug for WorldNetwork {
 impl WorldNetwork {
     /// Creates an empty network whose jitter and loss are determined by `seed`.
     #[must_use]
-    pub fn new(seed: u64) -> Self {
+    pub(crate) fn new(seed: u64) -> Self {
         let state = State {
             nodes: BTreeMap::new(),
             under_way: BTreeMap::new(),
@@ -74,13 +74,13 @@ impl WorldNetwork {
 
     /// Connects a node.
     #[must_use]
-    pub fn join(&self, node: NodeId, switch: Arc<Dispatcher>) -> Arc<WorldTransport> {
+    pub(crate) fn join(&self, node: NodeId, switch: Arc<Dispatcher>) -> Arc<WorldTransport> {
         self.state().nodes.insert(node, switch);
         Arc::new(WorldTransport { node, network: self.clone() })
     }
 
     /// Disconnects a node, so that it receives nothing further.
-    pub fn leave(&self, node: NodeId) {
+    pub(crate) fn leave(&self, node: NodeId) {
         let mut state = self.state();
         state.nodes.remove(&node);
         state.connections.close_all_of(node);
@@ -88,19 +88,19 @@ impl WorldNetwork {
 
     /// Returns the bytes sent since the last call, by message kind.
     #[must_use]
-    pub fn take_byte_counts(&self) -> BTreeMap<TrafficKind, u64> {
+    pub(crate) fn take_byte_counts(&self) -> BTreeMap<TrafficKind, u64> {
         std::mem::take(&mut self.state().bytes)
     }
 
     /// Returns the cost of connections since the last call.
     #[must_use]
-    pub fn take_connection_costs(&self) -> ConnectionCosts {
+    pub(crate) fn take_connection_costs(&self) -> ConnectionCosts {
         self.state().connections.take_costs()
     }
 
     /// Returns the number of open connections of each node that has any.
     #[must_use]
-    pub fn connection_counts(&self) -> BTreeMap<NodeId, u64> {
+    pub(crate) fn connection_counts(&self) -> BTreeMap<NodeId, u64> {
         self.state().connections.count_by_node()
     }
 
@@ -110,7 +110,7 @@ impl WorldNetwork {
     }
 
     /// Delivers messages and maintains connections until the task is aborted.
-    pub async fn deliver(self) {
+    pub(crate) async fn deliver(self) {
         let round_interval = self.state().connections.round_interval();
         let mut rounds = tokio::time::interval(round_interval);
         loop {
@@ -204,7 +204,7 @@ impl State {
 }
 
 /// A node's endpoint on the simulated network.
-pub struct WorldTransport {
+pub(crate) struct WorldTransport {
     node: NodeId,
     network: WorldNetwork,
 }

@@ -126,7 +126,7 @@ impl Catalog {
     }
 
     /// Returns the names of all performers.
-    pub fn people(&self) -> impl Iterator<Item = String> + '_ {
+    pub(crate) fn people(&self) -> impl Iterator<Item = String> + '_ {
         (0..self.people_count()).map(|number| self.performer_name(number))
     }
 
@@ -240,7 +240,7 @@ impl Catalog {
 impl Venue {
     /// Returns the venue's location as search documents store it.
     #[must_use]
-    pub fn document_place(&self) -> DocumentPlace {
+    pub(crate) fn document_place(&self) -> DocumentPlace {
         DocumentPlace {
             venue: self.name.clone(),
             city: self.place.city.name.to_owned(),

@@ -47,7 +47,7 @@ impl Latencies {
 
     /// Returns the latency at quantile `share`, in milliseconds.
     #[must_use]
-    pub fn quantile_ms(&self, share: f64) -> f64 {
+    pub(crate) fn quantile_ms(&self, share: f64) -> f64 {
         let at = (self.sorted.len() as f64 * share) as usize;
         self.sorted
             .get(at.min(self.sorted.len().saturating_sub(1)))

@@ -9,7 +9,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use super::catalog::{Catalog, Event};
 
 /// Search radius around the visitor.
-pub const RADIUS_KM: f64 = 40.0;
+pub(crate) const RADIUS_KM: f64 = 40.0;
 
 /// One visitor's query, with the inputs for each kind of search.
 #[derive(Debug, Clone, PartialEq)]

@@ -15,7 +15,7 @@ impl Order {
     /// Returns the amount that the order's documents sum to, in minor units: its sold items and retained amounts,
     /// minus goodwill refunds. This is the frozen rule below feature level 15.
     #[must_use]
-    pub fn billable_amount(&self) -> i64 {
+    pub(crate) fn billable_amount(&self) -> i64 {
         total(&billable_lines(self, &[]))
     }
 }

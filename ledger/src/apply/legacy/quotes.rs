@@ -14,7 +14,7 @@ use crate::quote::{Payout, RefundQuote};
 /// For [`CancellingParty::Buyer`], the order needs its [current deadlines](Order::with_current_deadlines), which
 /// [`Reader::order`](crate::read::Reader::order) provides.
 #[must_use]
-pub fn refund_quote(order: &Order, tickets: &[usize], party: CancellingParty, now_ms: u64) -> RefundQuote {
+pub(crate) fn refund_quote(order: &Order, tickets: &[usize], party: CancellingParty, now_ms: u64) -> RefundQuote {
     let seats = || tickets.iter().filter_map(|index| order.tickets.get(*index)).map(|ticket| &ticket.place);
     let line_refund = |line: &OrderLine| match line.refund {
         LineRefund::ByPolicy => order.refund_for_price(line.amount(), now_ms),
@@ -38,7 +38,7 @@ pub fn refund_quote(order: &Order, tickets: &[usize], party: CancellingParty, no
 
 /// Returns the refund if the seller cancels all valid tickets.
 #[must_use]
-pub fn full_refund_quote(order: &Order) -> RefundQuote {
+pub(crate) fn full_refund_quote(order: &Order) -> RefundQuote {
     let price = order.live_amount();
     RefundQuote::split(order, price, price)
 }
@@ -64,7 +64,7 @@ impl Order {
     /// Returns what the order's own payment can still refund, in minor units. Unlike [`refundable`](Self::refundable),
     /// it ignores the credit that exchanges moved.
     #[must_use]
-    pub fn own_funds(&self) -> i64 {
+    pub(crate) fn own_funds(&self) -> i64 {
         self.refundable() - self.balance(PostingAccount::Exchange)
     }
 

@@ -277,7 +277,7 @@ impl<'c> ChangeContext<'c> {
 impl Plan {
     /// Returns the new refund from the payment of `order`, if there is one. Money takes precedence over cards.
     #[must_use]
-    pub fn refund_of(&self, order: OrderId) -> Option<RefundId> {
+    pub(crate) fn refund_of(&self, order: OrderId) -> Option<RefundId> {
         let to_card =
             self.card_refunds.iter().rfind(|refund| refund.order == order).map(|refund| refund.refund);
         self.refunds.iter().find(|refund| refund.order == order).map(|refund| refund.id).or(to_card)

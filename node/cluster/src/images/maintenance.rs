@@ -46,7 +46,7 @@ impl ImageStore {
     }
 
     /// Fetches the missing masters that this node's replicas reference. Returns how many are still missing.
-    pub async fn fetch_missing(self: &Arc<Self>) -> usize {
+    pub(crate) async fn fetch_missing(self: &Arc<Self>) -> usize {
         self.fetch_missing_from(usize::MAX).await
     }
 

@@ -64,7 +64,7 @@ pub struct DrillReport {
 ///
 /// # Errors
 /// The reason, if the drill could not be completed.
-pub async fn run_drill(copy: Replica, venue: u32) -> Result<DrillReport, String> {
+pub(crate) async fn run_drill(copy: Replica, venue: u32) -> Result<DrillReport, String> {
     // Use a separate task so that cleanup runs even if the caller is cancelled.
     let played =
         tokio::spawn(async move { run_in_memory(&copy, venue).await.map_err(|stop| stop.to_string()) });

@@ -8,7 +8,7 @@ use super::{PlanStep, PlanWarning};
 
 /// Formats a node for operators, as in `n2 (london-1)`.
 #[must_use]
-pub fn format_node(view: &DirectoryView, node: NodeId) -> String {
+pub(crate) fn format_node(view: &DirectoryView, node: NodeId) -> String {
     match view.nodes().get(&node) {
         Some(record) => format!("{node} ({})", record.facts.name),
         None => node.to_string(),

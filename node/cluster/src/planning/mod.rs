@@ -14,7 +14,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-pub use display::format_node;
+pub(crate) use display::format_node;
 use marquee_replication::{GroupId, NodeId};
 use marquee_state::directory::{Change, DirectoryView, GroupKind, GroupRecord, NodeRecord, NodeStatus};
 pub use takeover::{ReplicaPosition, ReplicaPositions, TakeoverTarget};

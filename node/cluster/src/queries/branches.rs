@@ -46,7 +46,7 @@ pub struct AllotmentsResponse {
 
 /// Returns a short hash for detecting changed terms.
 #[must_use]
-pub fn terms_fingerprint(terms: &Terms) -> [u8; 8] {
+pub(crate) fn terms_fingerprint(terms: &Terms) -> [u8; 8] {
     grant_fingerprint(terms, &[])
 }
 

@@ -69,7 +69,7 @@ impl ContactsQuery {
 
     /// Also selects subscriptions, renewals and open balances.
     #[must_use]
-    pub fn with_history(self) -> Self {
+    pub(crate) fn with_history(self) -> Self {
         Self { has_history: true, ..self }
     }
 }

@@ -222,7 +222,7 @@ impl Replica {
     ///
     /// # Errors
     /// If the group's leader does not respond.
-    pub async fn fetch_chargebacks(
+    pub(crate) async fn fetch_chargebacks(
         &self,
         group: GroupId,
         order: Option<OrderId>,

@@ -344,7 +344,7 @@ impl Replica {
     ///
     /// # Errors
     /// If reading the state fails, or the group no longer has one of the venues or account shards.
-    pub fn run_query(&self, query: Query) -> Result<Found, Failure> {
+    pub(crate) fn run_query(&self, query: Query) -> Result<Found, Failure> {
         let state = self.snapshot_owning(query.sold(), query.shards())?;
         query.read(self, &state)
     }

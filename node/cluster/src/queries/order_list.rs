@@ -14,7 +14,7 @@ use crate::replica::{Failure, Snapshot};
 use crate::reports::order_listing;
 
 /// The largest page. A higher limit is lowered to it.
-pub const PAGE_ORDERS_MAX: usize = 1_000;
+pub(crate) const PAGE_ORDERS_MAX: usize = 1_000;
 /// The positions are sent between nodes.
 const CHANNELS: [Channel; 3] = [Channel::Online, Channel::Counter, Channel::Reseller];
 

@@ -31,15 +31,15 @@ pub struct Pressure {
 
 impl Pressure {
     /// From this backlog on, admissions are limited to the gateway's rate.
-    pub const GATEWAY_BUSY_MS: u64 = 3_000;
+    pub(crate) const GATEWAY_BUSY_MS: u64 = 3_000;
     /// From this backlog on, admissions are limited to half of the gateway's rate, and unscheduled rooms start.
-    pub const GATEWAY_OVERLOADED_MS: u64 = 10_000;
+    pub(crate) const GATEWAY_OVERLOADED_MS: u64 = 10_000;
 }
 
 /// Admits visitors at the highest rate that the organizer, the seats, the gateway and the leader allow. A new leader
 /// starts with a new controller, and does not make up for lost time.
 #[derive(Debug, Clone)]
-pub struct Controller {
+pub(crate) struct Controller {
     /// Admissions per second: additive increase, multiplicative decrease.
     rate: f64,
     /// The number of visitors who may be admitted now.
@@ -54,7 +54,7 @@ pub struct Controller {
 impl Controller {
     /// Creates a controller. It admits nobody in its first second, in which the nodes report their samples.
     #[must_use]
-    pub const fn new(now_ms: u64) -> Self {
+    pub(crate) const fn new(now_ms: u64) -> Self {
         Self {
             rate: INITIAL_RATE,
             budget: 1.0,
@@ -66,19 +66,19 @@ impl Controller {
     }
 
     /// Raises the rate to `per_second` if it is lower. The organizer's ceiling and the free seats still limit it.
-    pub const fn raise_rate(&mut self, per_second: f64) {
+    pub(crate) const fn raise_rate(&mut self, per_second: f64) {
         self.rate = self.rate.max(per_second);
     }
 
     /// Returns the value for [`RoomStatus::per_minute`].
     #[must_use]
-    pub fn per_minute(&self, status: &RoomStatus) -> u32 {
+    pub(crate) fn per_minute(&self, status: &RoomStatus) -> u32 {
         (self.limited_rate(status) * 60.0).round() as u32
     }
 
     /// Returns a higher threshold if visitors can be admitted. Call it a few times per second; it returns a threshold
     /// at most once per second, and never while nobody waits.
-    pub fn next_threshold(&mut self, status: &RoomStatus, pressure: Pressure, now_ms: u64) -> Option<u64> {
+    pub(crate) fn next_threshold(&mut self, status: &RoomStatus, pressure: Pressure, now_ms: u64) -> Option<u64> {
         if now_ms.abs_diff(self.adjusted_ms) >= STEP_MS {
             self.adjusted_ms = now_ms;
             self.adjust_rate(status, pressure, now_ms);

@@ -19,7 +19,8 @@ mod status;
 mod tests;
 mod tokens;
 
-pub use controller::{Controller, Pressure};
+pub use controller::Pressure;
+pub(crate) use controller::Controller;
 pub use sample::{RollingSample, Sample};
 pub use status::{QueueAnswer, QueueError, RoomMode, RoomStatus, Sale, SaleState};
 pub use tokens::{QueueKey, Token};
@@ -31,7 +32,7 @@ pub const REPORT_INTERVAL_MS: u64 = 500;
 /// The period of a node's [`RollingSample`]. It exceeds the longest interval between a visitor's polls.
 pub const NODE_SAMPLE_PERIOD_MS: u64 = 120_000;
 /// The period of the leader's [`RollingSample`]. It exceeds the report interval.
-pub const LEADER_SAMPLE_PERIOD_MS: u64 = 5_000;
+pub(crate) const LEADER_SAMPLE_PERIOD_MS: u64 = 5_000;
 
 /// Returns the hash that is published before the draw: BLAKE3 of the seed's 16 big-endian bytes.
 #[must_use]

@@ -44,7 +44,7 @@ impl Sample {
     }
 
     /// Removes the visitors whose place is below `threshold`.
-    pub fn remove_admitted(&mut self, seed: Option<u128>, threshold: u64) {
+    pub(crate) fn remove_admitted(&mut self, seed: Option<u128>, threshold: u64) {
         self.visitors.retain(|visitor, joined_ms| {
             place_of(seed, *visitor, *joined_ms).is_none_or(|place| place >= threshold)
         });

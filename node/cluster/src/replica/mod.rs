@@ -471,7 +471,7 @@ impl Replica {
     ///
     /// # Errors
     /// If there is no response.
-    pub async fn propose_forwarded(&self, command: Bytes) -> Result<Answer, Failure> {
+    pub(crate) async fn propose_forwarded(&self, command: Bytes) -> Result<Answer, Failure> {
         Ok(self.check_and_propose(command).await?.base)
     }
 

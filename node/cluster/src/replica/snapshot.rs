@@ -56,7 +56,7 @@ impl Snapshot {
     ///
     /// # Errors
     /// If reading the state fails.
-    pub fn ledger_renamed(&self, name: impl Fn(&str) -> String) -> Result<Reader<'_>, Failure> {
+    pub(crate) fn ledger_renamed(&self, name: impl Fn(&str) -> String) -> Result<Reader<'_>, Failure> {
         Ok(Reader::open_renamed(self.transaction(), self.0.namespace(), name)?)
     }
 
@@ -74,7 +74,7 @@ impl Snapshot {
     ///
     /// # Errors
     /// If reading the state fails.
-    pub fn public_changes(&self) -> Result<Vec<PublicChange>, Failure> {
+    pub(crate) fn public_changes(&self) -> Result<Vec<PublicChange>, Failure> {
         Ok(machine::news(self.transaction(), self.0.namespace())?)
     }
 

@@ -45,7 +45,7 @@ impl Keywords {
     /// `names`, provided that another keyword matches the same name. `C 12` therefore still means a seat.
     /// Hyphens and spaces in a name do not matter.
     #[must_use]
-    pub fn matches_with_names(&self, text: &str, names: &[String]) -> bool {
+    pub(crate) fn matches_with_names(&self, text: &str, names: &[String]) -> bool {
         let is_initial = |keyword: &str| {
             names.iter().any(|name| {
                 name.split(' ').any(|word| word.starts_with(keyword))
@@ -85,7 +85,7 @@ impl Keywords {
     /// Returns whether the keywords match a name and telephone number, both as entered. The number may be
     /// grouped differently, and either side may lack the country code.
     #[must_use]
-    pub fn matches_contact(&self, name: &str, phone: &str) -> bool {
+    pub(crate) fn matches_contact(&self, name: &str, phone: &str) -> bool {
         let is_same_number = share_phone_number(&self.0.join(" "), phone);
         let (name, phone) = (fold(name), fold(phone));
         let stored: String = phone.chars().filter(char::is_ascii_digit).collect();

@@ -7,7 +7,7 @@ use marquee_ledger::{OrderId, PerformanceId};
 use crate::replica::Failure;
 
 /// Number of minutes reported.
-pub const WINDOW_MINUTES: usize = 30;
+pub(crate) const WINDOW_MINUTES: usize = 30;
 const MINUTE_MS: u64 = 60_000;
 
 /// Counts the orders placed in each of the last [`WINDOW_MINUTES`] minutes, ending with the current one. Expired,
@@ -15,7 +15,7 @@ const MINUTE_MS: u64 = 60_000;
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn orders_per_minute(
+pub(crate) fn orders_per_minute(
     ledger: &Reader<'_>,
     performance: PerformanceId,
     now_ms: u64,

@@ -63,7 +63,7 @@ impl RevenueTotals {
     }
 
     /// Adds the ledger's counters for a performance.
-    pub fn add_sales_totals(&mut self, turnover: &SalesTotals) {
+    pub(crate) fn add_sales_totals(&mut self, turnover: &SalesTotals) {
         // Counts are never negative once the ledger has counted all of the performance's orders.
         let number = |count: i64| u64::try_from(count).unwrap_or(0);
         self.booked += number(turnover.booked);
@@ -125,7 +125,7 @@ impl RevenueTotals {
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn compute_revenue(
+pub(crate) fn compute_revenue(
     ledger: &Reader<'_>,
     performances: &[PerformanceId],
 ) -> Result<RevenueTotals, Failure> {

@@ -87,7 +87,7 @@ pub(crate) fn add_sales(all: &mut CurrencySales, more: &CurrencySales, period: D
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn sum_sales(
+pub(crate) fn sum_sales(
     ledger: &Reader<'_>,
     sets: &[Vec<PerformanceId>],
     period: DayRange,
@@ -121,7 +121,7 @@ pub struct SeatSalesCounts {
 ///
 /// # Errors
 /// If reading the state fails.
-pub fn count_seat_sales(
+pub(crate) fn count_seat_sales(
     ledger: &Reader<'_>,
     performances: &[PerformanceId],
 ) -> Result<SeatSalesCounts, Failure> {

@@ -11,6 +11,8 @@ mod report;
 pub(crate) mod state;
 
 pub(crate) use controller::busy_venues;
-pub use controller::{GroupObservation, ObserveGroupQuery, run_repair_controller};
-pub use report::{RepairMessage, RepairReport, RepairReportQuery, fetch_report};
+pub use controller::run_repair_controller;
+pub(crate) use controller::{GroupObservation, ObserveGroupQuery};
+pub use report::{RepairMessage, RepairReportQuery, fetch_report};
+pub(crate) use report::RepairReport;
 pub use state::{pin_manual_change, pin_manual_changes, set_paused};

@@ -33,7 +33,8 @@ pub use self::local_copy::SettingsFile;
 use self::local_copy::{FileSettings, LocalCopy, resolve_for_node};
 use self::record::RECORD_NAME;
 pub(crate) use self::record::Revision;
-pub use self::record::{SettingsQuery, Stamp};
+pub use self::record::SettingsQuery;
+pub(crate) use self::record::Stamp;
 use self::reports::FileReport;
 pub use self::reports::NodeSettings;
 use crate::context::NodeContext;
@@ -171,7 +172,7 @@ impl SettingsStore {
 
     /// Returns whether [`Self::sync`] has work to do even if the record is unchanged.
     #[must_use]
-    pub fn has_local_changes(&self, context: &NodeContext) -> bool {
+    pub(crate) fn has_local_changes(&self, context: &NodeContext) -> bool {
         self.is_file_pending()
             || self.copy().is_some_and(|copy| copy.accepts_edits != self.is_only_node(context))
     }

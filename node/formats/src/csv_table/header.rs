@@ -26,7 +26,7 @@ pub(super) const TICKET_TYPE_PREFIX: &str = "price:";
 /// Words that may accompany a ticket type in a column name.
 const PRICE_WORDS: [&str; 6] = ["price", "prices", "preis", "preise", "precio", "precios"];
 /// Column names used by calendar plugins and ticket shops, with their canonical names.
-pub const COLUMN_ALIASES: [(&str, &str); 21] = [
+pub(crate) const COLUMN_ALIASES: [(&str, &str); 21] = [
     ("event name", "event"),
     ("event title", "event"),
     ("title", "event"),

@@ -19,7 +19,7 @@ pub const OUTLINE_POINTS_RANGE: RangeInclusive<usize> = 3..=500;
 /// Maximum length of a key, in characters.
 pub const KEY_CHARS_MAX: usize = 50;
 /// Maximum number of labels in one list.
-pub const LABELS_MAX: usize = 2_000;
+pub(crate) const LABELS_MAX: usize = 2_000;
 /// Maximum length of a label, in characters.
 pub const LABEL_CHARS_MAX: usize = 20;
 /// Maximum label length of a row defined seat by seat. It leaves room for a table's prefix plus its label.

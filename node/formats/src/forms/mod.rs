@@ -8,7 +8,7 @@ pub mod deserialize;
 pub mod event;
 pub mod limited_rules;
 mod macros;
-pub mod partial_terms;
+pub(crate) mod partial_terms;
 pub mod rules;
 pub mod series;
 pub mod terms;

@@ -341,7 +341,7 @@ impl RulesForm {
     }
 
     /// Converts the fields that are present, adding errors to `faults`. `currency` and `zone` are the performance's.
-    pub fn to_changes(&self, currency: &str, zone: &TimeZone, faults: &mut FieldFaults) -> Vec<RuleChange> {
+    pub(crate) fn to_changes(&self, currency: &str, zone: &TimeZone, faults: &mut FieldFaults) -> Vec<RuleChange> {
         let tax = self.tax.as_ref().map(|tax| tax.as_ref().map(|tax| tax.to_tax(faults)));
         let fees =
             convert_list(self.fees.as_deref(), "/fees", faults, |fee, faults| fee.to_fee(currency, faults));
@@ -443,7 +443,7 @@ impl From<Percent> for PercentValue {
 
 impl TaxForm {
     /// Converts the form, adding an error at `/tax/rate_percent` to `faults` if the rate is invalid.
-    pub fn to_tax(&self, faults: &mut FieldFaults) -> Tax {
+    pub(crate) fn to_tax(&self, faults: &mut FieldFaults) -> Tax {
         let rounding = match self.rounding {
             TaxRoundingForm::Line => TaxRounding::Line,
             TaxRoundingForm::Total => TaxRounding::Total,

@@ -12,7 +12,7 @@ use marquee_state::catalog::validation::{self, FieldFaults};
 use crate::datetime::{self, ParseDateTimeError};
 
 /// Maximum number of performances created at once.
-pub const SERIES_PERFORMANCES_MAX: usize = 5_000;
+pub(crate) const SERIES_PERFORMANCES_MAX: usize = 5_000;
 /// The shortest and the longest interval between the starts of a day, in minutes.
 pub const INTERVAL_MINUTES: RangeInclusive<u32> = 5..=720;
 /// Maximum length of a series, in days.
@@ -191,7 +191,7 @@ pub fn interval_times(
 }
 
 /// Records an error at `pointer` if `at_ms` is not in the future.
-pub fn check_not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut FieldFaults) {
+pub(crate) fn check_not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut FieldFaults) {
     if at_ms <= now_ms {
         faults.add(pointer, "must be in the future");
     }

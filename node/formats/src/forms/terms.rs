@@ -231,7 +231,7 @@ impl TermsForm {
 
     /// Returns these terms with the unset refund policy, ticket limit and timeouts taken from `others`.
     #[must_use]
-    pub fn with_defaults_from(&self, others: &Self) -> Self {
+    pub(crate) fn with_defaults_from(&self, others: &Self) -> Self {
         Self {
             refund_policy: self.refund_policy.or(others.refund_policy),
             ticket_limit: self.ticket_limit.or(others.ticket_limit),

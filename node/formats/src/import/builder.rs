@@ -56,7 +56,7 @@ pub struct ImportContext<'k> {
 
 /// A position in a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct FilePosition {
+pub(crate) struct FilePosition {
     /// Line number, starting at 1.
     pub line: usize,
     /// Column number, starting at 1.
@@ -67,7 +67,7 @@ pub struct FilePosition {
 
 /// A performance as parsed from a file, before validation.
 #[derive(Debug, Clone, Default)]
-pub struct ParsedPerformance {
+pub(crate) struct ParsedPerformance {
     /// Id of the performance, if the file contains it.
     pub id: Option<PerformanceId>,
     /// The owner's key for the performance. Defaults to a combination of event, hall and start.
@@ -99,7 +99,7 @@ pub(crate) struct StoredPerformance {
 }
 
 /// Collects and validates the contents of one file.
-pub struct ImportBuilder<'k> {
+pub(crate) struct ImportBuilder<'k> {
     reader: ImportContext<'k>,
     scope: UploadScope<'k>,
     file: String,
@@ -124,7 +124,7 @@ pub struct ImportBuilder<'k> {
 impl<'k> ImportBuilder<'k> {
     /// Creates an empty collector for one imported file. `file` is the name used in messages.
     #[must_use]
-    pub fn new(reader: ImportContext<'k>, file: &str) -> Self {
+    pub(crate) fn new(reader: ImportContext<'k>, file: &str) -> Self {
         Self::with_scope(reader, file, UploadScope::default())
     }
 
@@ -159,12 +159,12 @@ impl<'k> ImportBuilder<'k> {
 
     /// Returns the time of the import, in Unix milliseconds.
     #[must_use]
-    pub const fn now_ms(&self) -> u64 {
+    pub(crate) const fn now_ms(&self) -> u64 {
         self.reader.now_ms
     }
 
     /// Records an error.
-    pub fn add_error(&mut self, spot: &FilePosition, detail: impl Into<String>) {
+    pub(crate) fn add_error(&mut self, spot: &FilePosition, detail: impl Into<String>) {
         if !self.is_at_error_limit() {
             let mistake = self.diagnostic_at(spot, &detail.into());
             self.mistakes.push(mistake);
@@ -172,7 +172,7 @@ impl<'k> ImportBuilder<'k> {
     }
 
     /// Records a note for the user about input that was skipped or may have been misinterpreted.
-    pub fn add_note(&mut self, spot: &FilePosition, detail: impl Into<String>) {
+    pub(crate) fn add_note(&mut self, spot: &FilePosition, detail: impl Into<String>) {
         if self.has_room_for_notes() {
             let note = self.diagnostic_at(spot, &detail.into());
             self.checked.notes.push(note);
@@ -188,7 +188,7 @@ impl<'k> ImportBuilder<'k> {
 
     /// Returns whether the error limit has been reached.
     #[must_use]
-    pub const fn is_at_error_limit(&self) -> bool {
+    pub(crate) const fn is_at_error_limit(&self) -> bool {
         self.mistakes.len() >= DIAGNOSTICS_MAX
     }
 
@@ -222,7 +222,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns a message if there is no such venue.
-    pub fn resolve_venue(&mut self, word: &str) -> Result<usize, String> {
+    pub(crate) fn resolve_venue(&mut self, word: &str) -> Result<usize, String> {
         let catalog = self.reader.replica.catalog_cache().read();
         let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Venue, word).map(VenueId);
         let venue = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.venue(id)).cloned();
@@ -250,7 +250,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns a message if there is no such hall or its seat map cannot be read.
-    pub fn resolve_hall(&mut self, word: &str) -> Result<usize, String> {
+    pub(crate) fn resolve_hall(&mut self, word: &str) -> Result<usize, String> {
         let catalog = self.reader.replica.catalog_cache().read();
         let keyed = catalog.id_by_external_key(self.reader.owner, EntityKind::Hall, word).map(HallId);
         let hall = keyed.or_else(|| word.parse().ok()).and_then(|id| catalog.hall(id)).cloned();
@@ -302,7 +302,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns a message if there is no such hall or more than one.
-    pub fn resolve_hall_by_venue(&mut self, venue: &str) -> Result<usize, String> {
+    pub(crate) fn resolve_hall_by_venue(&mut self, venue: &str) -> Result<usize, String> {
         let name = QuotedText(venue);
         match self.halls_of_venue(venue).as_slice() {
             [hall] => self.resolve_hall(&hall.to_string()),
@@ -323,7 +323,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns a message if there is no match or the name is ambiguous.
-    pub fn resolve_hall_by_name(&mut self, word: &str) -> Result<usize, String> {
+    pub(crate) fn resolve_hall_by_name(&mut self, word: &str) -> Result<usize, String> {
         let unknown = match self.resolve_hall(word) {
             Ok(hall) => return Ok(hall),
             Err(unknown) => unknown,
@@ -349,7 +349,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns a message if there is no match or the title is ambiguous.
-    pub fn resolve_event_by_title(&mut self, word: &str) -> Result<usize, String> {
+    pub(crate) fn resolve_event_by_title(&mut self, word: &str) -> Result<usize, String> {
         let unknown = match self.resolve_event(word) {
             Ok(event) => return Ok(event),
             Err(unknown) => unknown,
@@ -374,7 +374,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns a message if there is no such event.
-    pub fn resolve_event(&mut self, word: &str) -> Result<usize, String> {
+    pub(crate) fn resolve_event(&mut self, word: &str) -> Result<usize, String> {
         if let Some(known) = self.events.get(word) {
             return Ok(*known);
         }
@@ -404,7 +404,7 @@ impl<'k> ImportBuilder<'k> {
 
     /// Adds an event that the file defines and returns its index. If the key repeats, the first definition
     /// wins.
-    pub fn add_event(&mut self, key: &str, facts: EventDetails) -> usize {
+    pub(crate) fn add_event(&mut self, key: &str, facts: EventDetails) -> usize {
         match self.events.entry(key.to_owned()) {
             Entry::Occupied(known) => *known.get(),
             Entry::Vacant(unknown) => {
@@ -418,19 +418,19 @@ impl<'k> ImportBuilder<'k> {
     }
 
     /// Records the URL of an event's image. The first non-empty URL wins.
-    pub fn add_image_url(&mut self, event: usize, url: &str) {
+    pub(crate) fn add_image_url(&mut self, event: usize, url: &str) {
         self.checked.images.add(ImportedItem::Event(event), url);
     }
 
     /// Returns the details of the event with index `event`, such as its title and duration.
     #[must_use]
-    pub fn event_facts(&self, event: usize) -> &EventDetails {
+    pub(crate) fn event_facts(&self, event: usize) -> &EventDetails {
         &self.checked.events[event].facts
     }
 
     /// Replaces the details of an existing event with those from the file. Only the first call for an event
     /// has an effect.
-    pub fn set_event_facts(&mut self, event: usize, facts: EventDetails) {
+    pub(crate) fn set_event_facts(&mut self, event: usize, facts: EventDetails) {
         let stored = &self.checked.events[event];
         let may_edit = |id| self.scope.may_edit_event(&self.reader.replica.catalog_cache().read(), id);
         if stored.facts != facts && !stored.known.is_none_or(may_edit) {
@@ -448,7 +448,7 @@ impl<'k> ImportBuilder<'k> {
 
     /// Looks up an existing, non-cancelled performance by id or by the owner's key.
     #[must_use]
-    pub fn find_scheduled_performance(&self, word: &str) -> Option<PerformanceId> {
+    pub(crate) fn find_scheduled_performance(&self, word: &str) -> Option<PerformanceId> {
         let catalog = self.reader.replica.catalog_cache().read();
         let keyed =
             catalog.id_by_external_key(self.reader.owner, EntityKind::Performance, word).map(PerformanceId);
@@ -459,7 +459,7 @@ impl<'k> ImportBuilder<'k> {
 
     /// Looks up a non-cancelled performance by event, hall and start time.
     #[must_use]
-    pub fn performance_at(&self, event: usize, hall: usize, starts_at: &str) -> Option<PerformanceId> {
+    pub(crate) fn performance_at(&self, event: usize, hall: usize, starts_at: &str) -> Option<PerformanceId> {
         let (event, known) = (self.checked.events[event].known?, self.checked.halls[hall].known?);
         let at_ms = datetime::parse_instant_ms(starts_at, self.time_zone(hall)).ok()?;
         let catalog = self.reader.replica.catalog_cache().read();
@@ -498,7 +498,7 @@ impl<'k> ImportBuilder<'k> {
     }
 
     /// Adds a hall that the file defines.
-    pub fn add_hall(&mut self, venue: usize, key: String, name: String, map: SeatMap) {
+    pub(crate) fn add_hall(&mut self, venue: usize, key: String, name: String, map: SeatMap) {
         self.checked.halls.push(CheckedHall { venue, key, name, map: Arc::new(map), known: None });
     }
 
@@ -528,19 +528,19 @@ impl<'k> ImportBuilder<'k> {
 
     /// Returns the time zone of a hall's venue.
     #[must_use]
-    pub fn time_zone(&self, hall: usize) -> &TimeZone {
+    pub(crate) fn time_zone(&self, hall: usize) -> &TimeZone {
         &self.checked.venues[self.checked.halls[hall].venue].zone
     }
 
     /// Returns the country of a hall's venue.
     #[must_use]
-    pub fn country(&self, hall: usize) -> &str {
+    pub(crate) fn country(&self, hall: usize) -> &str {
         &self.checked.venues[self.checked.halls[hall].venue].facts.country
     }
 
     /// Returns the seat map used for a hall's performances.
     #[must_use]
-    pub fn seat_map(&self, hall: usize) -> &SeatMap {
+    pub(crate) fn seat_map(&self, hall: usize) -> &SeatMap {
         &self.checked.halls[hall].map
     }
 
@@ -557,7 +557,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns all its errors, with field pointers such as `/starts_at` or `/prices/0/amount`.
-    pub fn add_performance(&mut self, wanted: ParsedPerformance) -> Result<(), Vec<FieldFault>> {
+    pub(crate) fn add_performance(&mut self, wanted: ParsedPerformance) -> Result<(), Vec<FieldFault>> {
         let mut patch = TermsPatch::from_form(&wanted.terms, PriceScope::WholeTable);
         let mut faults = FieldFaults::default();
         wanted.terms.to_offer(Schedule::PLACEHOLDER, None, self.reader.selling, &mut faults);
@@ -569,7 +569,7 @@ impl<'k> ImportBuilder<'k> {
     ///
     /// # Errors
     /// Returns all errors in file order.
-    pub fn finish(mut self) -> Result<CheckedImport, Vec<Diagnostic>> {
+    pub(crate) fn finish(mut self) -> Result<CheckedImport, Vec<Diagnostic>> {
         if let Some(words) = self.scope.exceeded_limit(self.checked.events.len()) {
             self.add_error(&FilePosition { line: 1, column: 1, field: String::new() }, words);
         }

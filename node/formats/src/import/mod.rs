@@ -57,16 +57,17 @@ mod upload;
 
 pub use check::{CheckedImport, check};
 pub use diagnostic::Diagnostic;
-pub use encoding::{Encoding, UnknownEncoding};
+pub use encoding::Encoding;
+pub(crate) use encoding::UnknownEncoding;
 pub use images::ImageImportReport;
 pub use importer::{Confirmation, ImportFailure, ImportOptions, ImportOutcome, Importer};
 pub use input::ImportInput;
 pub use locate::pointer_line_column;
-pub use plan::{
-    ImportError, ImportField, MissingPerformance, ObjectCounts, PerformanceChange, PerformancePreview, Plan,
-    PlannedAction, PlannedChange, Progress, Report,
-};
+pub use plan::{ImportField, ObjectCounts, PerformanceChange, PerformancePreview, Plan, PlannedAction, PlannedChange, Progress, Report};
+pub(crate) use plan::{ImportError, MissingPerformance};
 pub(crate) use source::VALUE_BYTES_MAX;
-pub use source::{SourceError, SourceFile};
+pub use source::SourceFile;
+pub(crate) use source::SourceError;
 pub(crate) use upload::scale_limit;
-pub use upload::{UPLOAD_BYTES_MAX, UPLOAD_ITEMS_MAX};
+pub use upload::UPLOAD_BYTES_MAX;
+pub(crate) use upload::UPLOAD_ITEMS_MAX;

@@ -87,7 +87,7 @@ impl SourceFile {
     ///
     /// # Errors
     /// Same as [`Self::read`].
-    pub fn read_with_encoding(
+    pub(crate) fn read_with_encoding(
         path: &Path,
         encoding: Option<Encoding>,
     ) -> Result<Vec<(Self, Option<Encoding>)>, SourceError> {

@@ -20,7 +20,7 @@ use crate::jsonld::{self, JsonLdParams};
 /// Maximum size of an uploaded file, and of the text that it decodes to.
 pub const UPLOAD_BYTES_MAX: usize = 4 << 20;
 /// Maximum number of performances, and of events, in an uploaded file.
-pub const UPLOAD_ITEMS_MAX: usize = 1_000;
+pub(crate) const UPLOAD_ITEMS_MAX: usize = 1_000;
 /// Maximum CPU time to parse an uploaded file. Its size does not bound this, because rules expand to many dates.
 const PARSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum size of the data that an upload expands to, as counted by [`UploadScope::charge`]. Planning and the

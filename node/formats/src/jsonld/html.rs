@@ -5,7 +5,7 @@ const JSON_LD_MIME_TYPE: &str = "application/ld+json";
 
 /// Returns whether the text looks like an HTML page.
 #[must_use]
-pub fn is_html_page(text: &str) -> bool {
+pub(crate) fn is_html_page(text: &str) -> bool {
     text.trim_start().starts_with('<')
 }
 

@@ -28,7 +28,8 @@ mod write;
 #[cfg(test)]
 mod tests;
 
-pub use html::is_html_page;
+pub(crate) use html::is_html_page;
 pub(crate) use read::read_into;
-pub use read::{JsonLdParams, parse_terms, read};
+pub use read::{parse_terms, read};
+pub(crate) use read::JsonLdParams;
 pub use write::{DetailLevel, TicketsLeft, build_graph, build_graph_with_availability};

@@ -32,7 +32,8 @@ use marquee_services::selling::order_imports::{FileOrder, ImportReport};
 use marquee_state::organizations::Grant;
 
 use self::columns::{Columns, Field, SheetField};
-pub use self::mapping::{ChosenTargets, ImportValue, ImportValueKind};
+pub use self::mapping::ImportValue;
+pub(crate) use self::mapping::{ChosenTargets, ImportValueKind};
 use self::orders::OrderBuilder;
 use self::performances::PerformanceFinder;
 pub use self::preview::{ImportSample, UnusedColumn};

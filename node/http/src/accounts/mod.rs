@@ -5,7 +5,7 @@ pub mod follows;
 pub mod lists;
 pub mod second_factor;
 pub mod sessions;
-pub mod staff_policy;
+pub(crate) mod staff_policy;
 
 use std::str::FromStr;
 

@@ -34,7 +34,7 @@ pub(crate) fn router(app: &App) -> Routes {
 
 /// Returns the one-time code of an API request.
 #[must_use]
-pub fn code_from(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn code_from(headers: &HeaderMap) -> Option<&str> {
     headers.get(CODE_HEADER)?.to_str().ok()
 }
 

@@ -52,7 +52,7 @@ pub fn test_sale_notice(app: &crate::App, texts: Texts, order: &Order) -> Option
 
 /// Formats an organization's legal name, street address, tax number and contact on one line.
 #[must_use]
-pub fn format_legal_details(texts: Texts, brand: &Brand) -> String {
+pub(crate) fn format_legal_details(texts: Texts, brand: &Brand) -> String {
     let profile = brand.profile();
     let parts = [
         texts.with("brand-organizer", "name", brand.legal_name()),
@@ -203,7 +203,7 @@ pub fn format_door_time(texts: Texts, showing: &PerformanceDetails) -> Option<St
 }
 
 /// Lists the performance's formats, such as `3D, Original version`. Empty for most performances.
-pub fn presentation_formats_text(texts: Texts, performance: &Performance) -> String {
+pub(crate) fn presentation_formats_text(texts: Texts, performance: &Performance) -> String {
     performance
         .formats
         .iter()

@@ -7,7 +7,7 @@ pub(crate) mod halls;
 pub(crate) mod images;
 pub(crate) mod imports;
 pub mod layout_cache;
-pub mod organizer_access;
+pub(crate) mod organizer_access;
 pub(crate) mod performances;
 pub mod publishing;
 pub(crate) mod repetitions;

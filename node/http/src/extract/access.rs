@@ -19,7 +19,7 @@ use crate::web::cookies;
 use crate::{App, Problem, kinds};
 
 /// The header with which an API client selects one of the caller's organizations.
-pub const ORGANIZATION_HEADER: &str = "marquee-organization";
+pub(crate) const ORGANIZATION_HEADER: &str = "marquee-organization";
 /// The cookie with which a browser selects one of the visitor's organizations.
 pub const ORGANIZATION_COOKIE: &str = "organization";
 

@@ -179,7 +179,7 @@ async fn read_json_body(request: Request, app: &App) -> Result<Bytes, Problem> {
 
 /// Parses JSON. A syntax error reports its line and column; a schema error also reports its JSON pointer. A
 /// document with more items than any valid request is rejected before it is parsed.
-pub fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
+pub(crate) fn parse_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     parse_json_within(bytes, JsonLimits::DEFAULT)
 }
 

@@ -84,7 +84,7 @@ impl IfNoneMatch {
 
 /// The `If-Match` header: the version that a write applies to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum IfMatch {
+pub(crate) enum IfMatch {
     /// `*`: any version.
     Any,
     /// Exactly this version.

@@ -120,7 +120,7 @@ impl Pagination {
 /// A page of a list.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = List)]
-pub struct PagedList<T> {
+pub(crate) struct PagedList<T> {
     /// The items of this page.
     pub(crate) items: Vec<T>,
     /// The `cursor` of the next page; null on the last page.

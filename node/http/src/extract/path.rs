@@ -27,7 +27,7 @@ impl<T: ResourceId + FromStr> FromRequestParts<App> for Id<T> {
 
 /// The `Prefer: wait=SECONDS` header (RFC 7240). Unknown preferences are ignored, as the RFC requires.
 #[derive(Debug, Clone, Copy)]
-pub struct PreferHeader {
+pub(crate) struct PreferHeader {
     /// The longest time that the client is willing to wait.
     wait: Option<Duration>,
 }

@@ -235,7 +235,7 @@ async fn set_email_preferences(
 
 /// Returns the path of the booking page, or of the ticket page for a transferred ticket.
 #[must_use]
-pub fn ticket_page_path(held: &HeldTickets) -> String {
+pub(crate) fn ticket_page_path(held: &HeldTickets) -> String {
     match held.given {
         None => format!("/bookings/{}", held.order),
         Some(index) => format!("/tickets/{}", held.order.ticket(index)),

@@ -23,7 +23,7 @@ pub(super) fn router(app: &App) -> Routes {
 
 /// A box office report with its period.
 #[derive(Debug)]
-pub struct VenueReport {
+pub(crate) struct VenueReport {
     /// First day of the period.
     pub from: Date,
     /// Last day of the period.
@@ -40,7 +40,7 @@ impl VenueReport {
     /// # Errors
     /// `invalid-query` if the period is invalid or has too many records.
     #[compile_once]
-    pub async fn load(app: &App, venue: VenueId, period: &ReportPeriod) -> Result<Self, Problem> {
+    pub(crate) async fn load(app: &App, venue: VenueId, period: &ReportPeriod) -> Result<Self, Problem> {
         let PeriodReport { from, to, zone, figures, .. } = venue_report::read(app, venue, period).await?;
         Ok(Self { from, to, zone, figures })
     }

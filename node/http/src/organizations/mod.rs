@@ -67,7 +67,7 @@ pub(crate) fn router(app: &App) -> Routes {
 }
 
 /// An API request about the organization in its path.
-pub struct OrganizationRequest {
+pub(crate) struct OrganizationRequest {
     context: RequestContext,
     /// The caller.
     pub by: Claims,
@@ -95,7 +95,7 @@ impl OrganizationRequest {
     ///
     /// # Errors
     /// `unknown-organization`.
-    pub async fn new(app: &App, by: Claims, id: OrganizationId) -> Result<Self, Problem> {
+    pub(crate) async fn new(app: &App, by: Claims, id: OrganizationId) -> Result<Self, Problem> {
         let record = app.organizations().find(Some(&by), id).await?;
         Ok(Self { context: app.context(&Caller::Account(by)), by, record, parameters: BTreeMap::new() })
     }

@@ -24,7 +24,8 @@ use marquee_state::accounts::Role;
 use marquee_state::organizations::Permission;
 pub(crate) use partition_lookup::{RoutingInput, claimed_account, partition_of_id};
 pub(crate) use policy::request_cost;
-pub use policy::{Auditing, Caching, RouteFlag, RouteKind, RoutePolicy, Shedding};
+pub use policy::{Auditing, Caching, RouteFlag, RoutePolicy, Shedding};
+pub(crate) use policy::RouteKind;
 
 use super::routes;
 

@@ -42,7 +42,7 @@ pub(super) fn router(app: &App) -> Routes {
 /// Location and size of a feed.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct FeedRequest {
+pub(crate) struct FeedRequest {
     /// Center the feed on this postal code.
     #[param(ignore)]
     pub zip: Option<String>,
@@ -184,7 +184,7 @@ impl FeedBody {
 ///
 /// # Errors
 /// `invalid-query` or `unknown-zip` for invalid parameters.
-pub async fn build_feed(
+pub(crate) async fn build_feed(
     app: &App,
     account: Option<AccountId>,
     ip_prefix: IpPrefix,

@@ -66,7 +66,7 @@ struct EntryChoice {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = PeriodClosing)]
-pub struct PeriodClosingForm {
+pub(crate) struct PeriodClosingForm {
     /// The period's last day in the venue's time zone, such as `2026-11-30`. It must be over.
     #[schema(value_type = Option<String>, format = Date)]
     pub through: Option<String>,

@@ -19,7 +19,7 @@ use crate::{Problem, kinds};
 ///
 /// # Errors
 /// If rendering fails.
-pub async fn render_document_pdf(document: &Document) -> Result<Vec<u8>, Problem> {
+pub(crate) async fn render_document_pdf(document: &Document) -> Result<Vec<u8>, Problem> {
     render_with_details(document, None, false).await
 }
 
@@ -78,7 +78,7 @@ pub fn format_issue_date(texts: Texts, document: &Document) -> String {
 
 /// Shifts a time by a stored UTC offset, so that formatting it in UTC shows the venue's local time.
 #[must_use]
-pub fn shift_to_local_ms(at_ms: u64, utc_offset_s: i32) -> u64 {
+pub(crate) fn shift_to_local_ms(at_ms: u64, utc_offset_s: i32) -> u64 {
     at_ms.saturating_add_signed(i64::from(utc_offset_s) * 1_000)
 }
 

@@ -11,7 +11,7 @@ use crate::api::references::MoneyBody;
 /// One item of a hold or order. `list_price` minus `discount` is `total`, and so is `net` plus `tax`.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OrderLine)]
-pub struct OrderLineBody {
+pub(crate) struct OrderLineBody {
     /// `ticket`, `ticket_fee`, `order_fee`, `add_on` or `donation`.
     #[schema(example = "ticket")]
     kind: &'static str,
@@ -42,7 +42,7 @@ pub struct OrderLineBody {
 /// The sum of the lines that have one tax rate.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = OrderTaxTotal)]
-pub struct TaxTotalBody {
+pub(crate) struct TaxTotalBody {
     /// The tax rate. Null for the lines that are not taxed.
     #[schema(example = "19")]
     rate_percent: Option<String>,
@@ -76,7 +76,7 @@ pub(crate) struct PriceBreakdown {
 
 /// Converts order lines to their JSON representation.
 #[must_use]
-pub fn line_bodies<'l>(
+pub(crate) fn line_bodies<'l>(
     lines: impl IntoIterator<Item = &'l OrderLine>,
     currency: Currency,
 ) -> Vec<OrderLineBody> {

@@ -38,7 +38,7 @@ pub mod remote_seat_maps;
 pub mod seat_moves;
 pub mod seats;
 pub(crate) mod selection;
-pub mod series_codes;
+pub(crate) mod series_codes;
 pub mod sold_cards;
 pub(crate) mod statements;
 pub(crate) mod subscriber_imports;

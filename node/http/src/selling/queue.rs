@@ -24,7 +24,7 @@ use crate::{App, routes};
 /// The request header that carries a pass.
 pub const PASS_HEADER: &str = "x-queue-pass";
 /// The start of the name of the cookie that carries a browser's pass. See [`pass_cookie_name`].
-pub const PASS_COOKIE: &str = "marquee_pass";
+pub(crate) const PASS_COOKIE: &str = "marquee_pass";
 
 pub(crate) fn router(app: &App) -> Routes {
     Routes::new(app)

@@ -15,7 +15,7 @@ use super::ticket_pdf::build_ticket_sheet;
 use crate::{App, Problem};
 
 /// A seat of a series.
-pub struct SeriesCode {
+pub(crate) struct SeriesCode {
     /// The package's name.
     pub name: String,
     /// The content of the QR code.
@@ -31,7 +31,7 @@ pub struct SeriesCode {
 /// # Errors
 /// If the venue's group does not respond.
 #[compile_once]
-pub async fn series_codes(
+pub(crate) async fn series_codes(
     app: &App,
     orders: &[Order],
     asker: &CallerCredentials,

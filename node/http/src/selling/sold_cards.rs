@@ -22,7 +22,7 @@ use crate::api::display_text::{format_legal_details, test_sale_notice};
 use crate::{App, Problem, kinds};
 
 /// The name of the PDF file.
-pub const CARDS_FILE_NAME: &str = "gift-cards.pdf";
+pub(crate) const CARDS_FILE_NAME: &str = "gift-cards.pdf";
 
 /// Returns the sold cards with their statuses. A code is like cash, so only the buyer gets it, and only while it can pay.
 /// A card shows its balance with the code, which reveals that anyway, and otherwise its original value.

@@ -127,7 +127,7 @@ pub(super) fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
 ///
 /// # Errors
 /// If rendering fails.
-pub async fn render_tickets_pdf(
+pub(crate) async fn render_tickets_pdf(
     app: &App,
     order: &Order,
     only: Option<u8>,
@@ -142,7 +142,7 @@ pub async fn render_tickets_pdf(
 ///
 /// # Errors
 /// If rendering fails.
-pub async fn render_orders_pdf(
+pub(crate) async fn render_orders_pdf(
     app: &App,
     orders: &[Order],
     only: Option<u8>,

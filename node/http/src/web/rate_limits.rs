@@ -213,7 +213,7 @@ impl RateLimiter {
     ///
     /// # Errors
     /// `rate-limited` after too many sign-ups from the network.
-    pub fn count_sign_up(&self, address: IpAddr) -> Result<(), Problem> {
+    pub(crate) fn count_sign_up(&self, address: IpAddr) -> Result<(), Problem> {
         self.take_tokens(SharedLimit::SignUp, ClientNetwork::from_ip(address), address, 1).map(drop)
     }
 
@@ -228,7 +228,7 @@ impl RateLimiter {
     /// Returns the network whose seat limits and quotas apply to the caller, or `None` if the caller is exempt.
     /// Accounts with a role are exempt because they sell on behalf of others, at a counter or in a call
     /// center.
-    pub fn buyer_network(&self, caller: &Caller, address: IpAddr) -> Option<ClientNetwork> {
+    pub(crate) fn buyer_network(&self, caller: &Caller, address: IpAddr) -> Option<ClientNetwork> {
         marquee_services::access::buyer_network(caller.optional_account(), self.limited_network(address))
     }
 

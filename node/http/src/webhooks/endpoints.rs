@@ -9,7 +9,8 @@ use marquee_services::RequestContext;
 use marquee_services::organizations::credentials::CredentialCreator;
 use marquee_services::webhooks::WebhookEndpoints;
 use marquee_services::webhooks::use_cases::{self, AttributedEndpoint};
-pub use marquee_services::webhooks::use_cases::{allowed_destinations, parse_endpoint_id, parse_event_types};
+pub use marquee_services::webhooks::use_cases::{allowed_destinations, parse_endpoint_id};
+pub(crate) use marquee_services::webhooks::use_cases::parse_event_types;
 use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
 use marquee_state::webhooks::{
     Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, ExtendedEventType,
@@ -207,12 +208,12 @@ pub fn organizer_webhooks<'a>(app: &'a App, caller: &Caller) -> Result<WebhookEn
 ///
 /// # Errors
 /// `not-found` if webhooks are disabled.
-pub fn organization_webhooks<'a>(app: &'a App, grant: &Grant) -> Result<WebhookEndpoints<'a>, Problem> {
+pub(crate) fn organization_webhooks<'a>(app: &'a App, grant: &Grant) -> Result<WebhookEndpoints<'a>, Problem> {
     use_cases::require_enabled(app)?;
     Ok(WebhookEndpoints::for_account(&app.replica, grant.organization.owner()))
 }
 
-pub fn validate_url(app: &App, url: &str) -> Result<String, Problem> {
+pub(crate) fn validate_url(app: &App, url: &str) -> Result<String, Problem> {
     use_cases::validate_url(app, url)
 }
 

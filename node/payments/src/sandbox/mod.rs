@@ -98,6 +98,7 @@ mod wire;
 mod tests;
 
 pub use client::{Client, ClientOptions};
-pub use faults::Faults;
-pub use server::{SandboxOptions, Server, StartError, WebhookTarget};
+pub(crate) use faults::Faults;
+pub use server::{SandboxOptions, Server, WebhookTarget};
+pub(crate) use server::StartError;
 pub use settings::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET, Delays, Limits};

@@ -60,8 +60,10 @@ mod webhook;
 mod wire;
 
 pub use amount::{amount_step, check_price, minimum_charge};
-pub use permissions::{KeyCheck, MissingPermission};
-pub use rehearsal::{Rehearsal, RehearsalError, RehearsalStep};
+pub use permissions::KeyCheck;
+pub(crate) use permissions::MissingPermission;
+pub use rehearsal::{Rehearsal, RehearsalStep};
+pub(crate) use rehearsal::RehearsalError;
 
 #[cfg(test)]
 mod tests;

@@ -32,7 +32,7 @@ const DEDUP_WINDOW_MS: u64 = 5 * 60_000;
 /// # Errors
 /// If the group does not respond.
 #[compile_once]
-pub async fn send_verification_email(
+pub(crate) async fn send_verification_email(
     replica: &Replica,
     account: &Account,
     language: &str,

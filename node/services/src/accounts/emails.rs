@@ -28,7 +28,7 @@ pub fn queue_confirmation(context: &RequestContext, account: Account) {
 }
 
 /// Queues an e-mail about a sign-in from an unrecognized device.
-pub fn queue_sign_in_alert(context: &RequestContext, session: Claims, agent: UserAgent) {
+pub(crate) fn queue_sign_in_alert(context: &RequestContext, session: Claims, agent: UserAgent) {
     let device = (agent, ClientNetwork::from_ip(context.ip));
     spawn(context, session.account, "sign-in alert", move |replica, language| async move {
         new_device_alerts::notify_new_device(&replica, &session, device, &language).await
@@ -36,7 +36,7 @@ pub fn queue_sign_in_alert(context: &RequestContext, session: Claims, agent: Use
 }
 
 /// Queues an e-mail about a change to an account's second factor.
-pub fn queue_second_factor_notice(context: &RequestContext, account: AccountId, notice: SecondFactorNotice) {
+pub(crate) fn queue_second_factor_notice(context: &RequestContext, account: AccountId, notice: SecondFactorNotice) {
     spawn(context, account, "two-factor notice", move |replica, language| async move {
         second_factor::notify_owner(&replica, account, notice, &language).await
     });
@@ -63,7 +63,7 @@ pub(super) fn queue_password_notice(context: &RequestContext, id: AccountId) {
 }
 
 /// Queues an e-mail if a sign-in used a recovery code.
-pub fn queue_recovery_code_alert(context: &RequestContext, session: &Claims, code: Option<OneTimeCode>) {
+pub(crate) fn queue_recovery_code_alert(context: &RequestContext, session: &Claims, code: Option<OneTimeCode>) {
     if session.roles.has_second_factor() && matches!(code, Some(OneTimeCode::Recovery(_))) {
         queue_second_factor_notice(context, session.account, SecondFactorNotice::RecoveryCodeUsed);
     }

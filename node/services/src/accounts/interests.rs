@@ -68,7 +68,7 @@ pub fn parse_follow_target(kind: &str, id: &str) -> Result<FollowTarget, Problem
 /// Returns the language tag for follower e-mails, or an empty string if e-mail is disabled or the cluster's
 /// feature level does not support them yet.
 #[must_use]
-pub fn follower_email_language(context: &RequestContext) -> String {
+pub(crate) fn follower_email_language(context: &RequestContext) -> String {
     let can_send = context.settings().cluster.mail.is_enabled()
         && context.replica().feature_level() >= levels::REMINDERS;
     if can_send { context.locale().tag().to_owned() } else { String::new() }

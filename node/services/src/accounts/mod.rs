@@ -6,7 +6,7 @@ pub mod email_change;
 pub mod emails;
 pub mod export;
 pub mod interests;
-pub mod new_device_alerts;
+pub(crate) mod new_device_alerts;
 pub mod recovery;
 pub mod second_factor;
 pub mod sign_in;

@@ -18,7 +18,7 @@ const SIGN_UP_GRACE_MS: u64 = 24 * 3_600_000;
 ///
 /// # Errors
 /// If the group does not respond.
-pub async fn notify_new_device(
+pub(crate) async fn notify_new_device(
     replica: &Replica,
     began: &Claims,
     (agent, from): (UserAgent, ClientNetwork),

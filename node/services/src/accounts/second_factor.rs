@@ -198,7 +198,7 @@ pub async fn reset_by_email(replica: &Replica, email: &EmailAddress) -> Result<A
 /// # Errors
 /// If the group does not respond.
 #[compile_once]
-pub async fn notify_owner(
+pub(crate) async fn notify_owner(
     replica: &Replica,
     id: AccountId,
     notice: SecondFactorNotice,

@@ -46,7 +46,7 @@ impl AccountService<'_> {
     /// [`Error::CredentialsWrong`] for both an unknown e-mail address and a wrong password. After a correct
     /// password, [`Error::CodeRequired`], [`Error::CodeWrong`] or [`Refusal::TooManyWrongCodes`].
     #[compile_once]
-    pub async fn sign_in_with(
+    pub(crate) async fn sign_in_with(
         &self,
         request: SessionRequest,
         forms: &[EmailAddress],

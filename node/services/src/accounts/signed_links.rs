@@ -87,7 +87,7 @@ impl AccountLink {
 
     /// Returns whether the link was sent to this e-mail address.
     #[must_use]
-    pub fn was_sent_to(&self, address: &EmailAddress) -> bool {
+    pub(crate) fn was_sent_to(&self, address: &EmailAddress) -> bool {
         self.address == hash_email(address)
     }
 
@@ -116,7 +116,7 @@ impl AccountLink {
 
     /// Parses the token for the second step of a sign-in. Returns `None` if it is forged or expired.
     #[must_use]
-    pub fn parse_sign_in_token(token: &str, secret: &SecretKey, now_ms: u64) -> Option<Self> {
+    pub(crate) fn parse_sign_in_token(token: &str, secret: &SecretKey, now_ms: u64) -> Option<Self> {
         Self::parse_token(token, LinkAction::SignIn, secret, now_ms)
     }
 

@@ -17,7 +17,7 @@ impl CatalogWriter {
     /// # Errors
     /// See [`write`](Self::write).
     #[compile_once]
-    pub async fn write_with_notes(
+    pub(crate) async fn write_with_notes(
         &self,
         key: Option<RequestKey>,
         action: Action,

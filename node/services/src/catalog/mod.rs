@@ -523,7 +523,7 @@ fn reschedule_refund_terms(before: &Performance, starts_at_ms: u64, now_ms: u64)
 
 /// Returns the deadline for a full refund if a performance is rescheduled now.
 #[must_use]
-pub fn full_refund_deadline_ms(starts_at_ms: u64, now_ms: u64) -> u64 {
+pub(crate) fn full_refund_deadline_ms(starts_at_ms: u64, now_ms: u64) -> u64 {
     now_ms.saturating_add(FULL_REFUND_WINDOW_MS).min(starts_at_ms)
 }
 

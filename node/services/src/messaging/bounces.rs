@@ -54,7 +54,7 @@ impl BounceToken {
 
     /// Finds a valid bounce token anywhere in `message`, and returns the e-mail that it identifies.
     #[must_use]
-    pub fn find_in(message: &[u8], secret: &SecretKey) -> Option<Self> {
+    pub(crate) fn find_in(message: &[u8], secret: &SecretKey) -> Option<Self> {
         let begins =
             message.iter().enumerate().filter(|(_at, byte)| **byte == b'+').map(|(at, _plus)| at + 1);
         let tokens = begins.filter_map(|at| {

@@ -142,7 +142,7 @@ pub async fn emails_for_order(replica: &Replica, order: &Order) -> Vec<Message> 
 ///
 /// # Errors
 /// If the group does not respond.
-pub async fn resend_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
+pub(crate) async fn resend_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
     let (draft, minute) = (&message.draft, replica.now_ms() / 60_000);
     let id = MessageId::from_cause(&draft.to, &[b"again", &draft.id.0.to_be_bytes(), &minute.to_be_bytes()]);
     // A resend implies that the e-mail address works, so clear its bounce status. A group at an older feature
@@ -168,7 +168,7 @@ pub const POSTPONED_REASON: &str =
 ///
 /// # Errors
 /// If the group does not respond.
-pub async fn cancel_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
+pub(crate) async fn cancel_email(replica: &Replica, message: &Message) -> Result<(), Failure> {
     let stopped = SendResult::GivenUp { because: STOPPED_REASON.to_owned() };
     let (shard, results) = (shard_of(&message.draft.to), vec![(message.draft.id, stopped)]);
     submit_message_command(replica, Command::Settle { shard, results }).await

@@ -269,7 +269,7 @@ pub fn upcoming_performances(context: &RequestContext, event: EventId) -> Vec<Pe
 
 /// Queues the announcement. Repeating the call with the same id sends it only once.
 #[compile_once]
-pub async fn queue_announcement(
+pub(crate) async fn queue_announcement(
     node: &dyn NodeServices,
     by: &Claims,
     id: u128,
@@ -289,7 +289,7 @@ pub async fn queue_announcement(
 }
 
 /// Returns the caller's announcements for a performance, newest first.
-pub fn load_announcements(
+pub(crate) fn load_announcements(
     node: &dyn NodeServices,
     by: &Claims,
     performance: PerformanceId,
@@ -302,7 +302,7 @@ pub fn load_announcements(
 
 /// Creates or replaces the scheduled message with this id.
 #[compile_once]
-pub async fn save_message(
+pub(crate) async fn save_message(
     node: &dyn NodeServices,
     by: &Claims,
     id: u128,
@@ -324,7 +324,7 @@ pub async fn save_message(
 }
 
 /// Returns the caller's scheduled messages for an event, in sending order.
-pub fn load_messages(
+pub(crate) fn load_messages(
     node: &dyn NodeServices,
     by: &Claims,
     event: EventId,
@@ -337,7 +337,7 @@ pub fn load_messages(
 }
 
 /// Deletes a scheduled message. Messages already sent are unaffected.
-pub async fn remove_message(
+pub(crate) async fn remove_message(
     node: &dyn NodeServices,
     by: &Claims,
     message: &ScheduledMessage,

@@ -66,7 +66,7 @@ pub async fn send_verification_code(context: &RequestContext, typed: &str) -> Re
 }
 
 #[compile_once]
-pub async fn send_code_from(
+pub(crate) async fn send_code_from(
     context: &RequestContext,
     network: Option<ClientNetwork>,
     typed: &str,

@@ -45,7 +45,7 @@ pub async fn count(
 }
 
 /// Subtracts the charges of an action that did not happen. If this fails, they count until their windows end.
-pub async fn uncount(replica: &Replica, action: u128, charges: Vec<QuotaCharge>) {
+pub(crate) async fn uncount(replica: &Replica, action: u128, charges: Vec<QuotaCharge>) {
     _ = submit(replica, Command::Uncount { action, charges }).await;
 }
 

@@ -61,7 +61,7 @@ async fn sync_branches(worker: &Worker, replica: &Replica) {
 
 /// Returns the action for an orderly return of an allotment at this group's feature level.
 #[must_use]
-pub fn return_allotment_action(replica: &Replica, id: AllotmentId) -> BranchCommand {
+pub(crate) fn return_allotment_action(replica: &Replica, id: AllotmentId) -> BranchCommand {
     if replica.feature_level() >= levels::COUNTER_SALES {
         BranchCommand::GiveBack(id)
     } else {

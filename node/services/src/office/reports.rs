@@ -16,7 +16,7 @@ use marquee_ledger::{Currency, FatalError, OfficeId, OrganizationId, Performance
 pub use self::reversals::Reversals;
 
 /// Maximum number of receipts and orders that one report reads.
-pub const RECORDS_MAX: usize = 500_000;
+pub(crate) const RECORDS_MAX: usize = 500_000;
 const BATCH_SIZE: usize = 100;
 
 /// A branch's name and id, a seller and a currency.

@@ -30,7 +30,7 @@ pub async fn reserve(
 }
 
 /// Like [`reserve`], and stores further details, which the order that buys the seats inherits.
-pub async fn reserve_for_customer(
+pub(crate) async fn reserve_for_customer(
     replica: &Replica,
     key: Option<RequestKey>,
     performance: PerformanceId,

@@ -156,7 +156,7 @@ pub fn is_office_manager(replica: &Replica, claims: &Claims, venue: &Venue) -> b
 /// Returns whether an account is an operator or the organizer who created the venue. It ignores teams and
 /// security policies, so use [`is_office_manager`] instead.
 #[must_use]
-pub fn may_manage_offices(claims: &Claims, venue: &Venue) -> bool {
+pub(crate) fn may_manage_offices(claims: &Claims, venue: &Venue) -> bool {
     claims.roles.contains(Role::Operator)
         || (claims.roles.contains(Role::Organizer) && venue.stamp.owner == claims.account)
 }

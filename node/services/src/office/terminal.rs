@@ -32,7 +32,7 @@ pub enum CardResult {
 }
 
 /// Starts or polls a payment at a terminal, waiting at most a few seconds.
-pub async fn request_payment(kind: TerminalKind, reference: &str, amount: Money) -> CardResult {
+pub(crate) async fn request_payment(kind: TerminalKind, reference: &str, amount: Money) -> CardResult {
     let terminal: &dyn Terminal = match kind {
         TerminalKind::Simulated => &SimulatedTerminal,
     };

@@ -13,7 +13,7 @@ use super::{Error, OrganizationService};
 /// The start of every API key's text.
 pub const PREFIX: &str = "mqk_";
 /// The start of an API key's public id.
-pub const ID_PREFIX: &str = "key_";
+pub(crate) const ID_PREFIX: &str = "key_";
 /// The number of characters of an id after its prefix.
 const ID_CHARS: usize = 26;
 

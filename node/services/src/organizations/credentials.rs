@@ -115,7 +115,7 @@ impl Credential {
 
     /// Returns whether an account's role allows creating this credential.
     #[must_use]
-    pub fn is_managed_by(&self, record: &Organization, account: AccountId) -> bool {
+    pub(crate) fn is_managed_by(&self, record: &Organization, account: AccountId) -> bool {
         record.permits(account, self.permission, self.venue.map(VenueId::partition))
     }
 

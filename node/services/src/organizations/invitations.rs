@@ -30,7 +30,7 @@ pub struct NewInvitation {
 
 /// Returns the organization that a token names, without verifying the token.
 #[must_use]
-pub fn unverified_organization(token: &str) -> Option<OrganizationId> {
+pub(crate) fn unverified_organization(token: &str) -> Option<OrganizationId> {
     token.split_once('-')?.0.parse().ok()
 }
 

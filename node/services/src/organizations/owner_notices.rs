@@ -25,7 +25,7 @@ use crate::messaging::queueing::{account_contact, queue_messages, store_notifica
 const KIND_MASK: u128 = 0xff;
 /// An in-app notification is rendered without its id. One about this organization, which does not exist, stands for
 /// [`OwnerNotice::PaymentsBlocked`] if its status is `Suspended`, and otherwise for [`OwnerNotice::PaymentsRejected`].
-pub const PAYMENTS_BLOCKED_MARKER: OrganizationId = OrganizationId(u128::MAX);
+pub(crate) const PAYMENTS_BLOCKED_MARKER: OrganizationId = OrganizationId(u128::MAX);
 
 /// A change that every owner must know about. The numbers are stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -38,7 +38,7 @@ impl Outbox {
     }
 
     /// Triggers anonymization of deleted accounts' orders. After a crash, it resumes at the next start.
-    pub fn trigger_anonymization(&self) {
+    pub(crate) fn trigger_anonymization(&self) {
         self.0.deletions.notify_one();
     }
 

@@ -18,7 +18,7 @@ use crate::organizations::recipients;
 
 impl Outbox {
     /// Enables dispute and refund e-mails to organizers.
-    pub fn enable_dispute_emails(&self) {
+    pub(crate) fn enable_dispute_emails(&self) {
         self.0.writes.store(true, Ordering::Relaxed);
     }
 

@@ -53,7 +53,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the delivery is invalid, in which case none of it was used, or if it must be redelivered.
-    pub async fn handle_webhook(
+    pub(crate) async fn handle_webhook(
         &self,
         gateway: &str,
         headers: &HeaderMap,

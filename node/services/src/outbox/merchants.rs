@@ -92,7 +92,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the gateway is not configured, rejects the request or does not respond.
-    pub async fn is_account_ready(&self, gateway: &str, account: &str) -> Result<bool, GatewayError> {
+    pub(crate) async fn is_account_ready(&self, gateway: &str, account: &str) -> Result<bool, GatewayError> {
         let client = self.require_client(Merchant::operator(gateway))?;
         Ok(client.account(account.to_owned()).await?.is_ready)
     }
@@ -130,7 +130,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the gateway is not configured, rejects the request or does not respond.
-    pub async fn register_account_domain(
+    pub(crate) async fn register_account_domain(
         &self,
         gateway: &str,
         account: &str,

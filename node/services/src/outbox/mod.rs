@@ -89,7 +89,7 @@ pub(crate) use charges::is_card_decline;
 pub(crate) use comparison_job::compare_or_resume;
 pub use comparison_job::{ComparisonProgress, start_comparison};
 pub use gateway_jobs::run_gateway_jobs;
-pub use gateway_webhooks::GatewayWebhookError;
+pub(crate) use gateway_webhooks::GatewayWebhookError;
 use in_flight::{InFlightCalls, SettledPayments};
 pub use lost_payments::{LostPayment, RecoveryError, RecoveryOutcome};
 use marquee_cluster::migration::conflicts::{OwningLedger, ledger_for_order};
@@ -106,10 +106,11 @@ use marquee_retry::{Backoff, Delays, jitter};
 pub use merchants::Onboarding;
 pub use missed_events::run_event_polling;
 use notifications::NotificationTask;
-pub use payout_import::PayoutImportStatus;
+pub(crate) use payout_import::PayoutImportStatus;
 pub(crate) use pending_email_changes::{apply_email_changes, store_email_change};
 pub(crate) use pending_erasures::store_pending_erasure;
-pub use reconciliation::{Discrepancy, DiscrepancyKind, LegacyFinding, ReconciliationPage};
+pub use reconciliation::{DiscrepancyKind, LegacyFinding};
+pub(crate) use reconciliation::{Discrepancy, ReconciliationPage};
 pub use settlement::{ComparisonError, GatewayComparison, GatewayDifference};
 pub use task_channel::TaskChannel;
 use tokio::sync::{Notify, Semaphore, mpsc};
@@ -316,7 +317,7 @@ impl Outbox {
 
     /// Returns the number of running tasks.
     #[must_use]
-    pub fn running_tasks(&self) -> usize {
+    pub(crate) fn running_tasks(&self) -> usize {
         self.0.under_way.load(Ordering::Relaxed)
     }
 

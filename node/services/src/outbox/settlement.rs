@@ -156,7 +156,7 @@ impl Outbox {
     ///
     /// # Errors
     /// If the gateway or a venue does not respond, or there is too much to compare in one request.
-    pub async fn compare_settlement(
+    pub(crate) async fn compare_settlement(
         &self,
         gateway: &str,
         books: &Books,

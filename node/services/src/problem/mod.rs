@@ -158,7 +158,7 @@ impl Problem {
 
     /// Records whether the handler's command was applied, so that the dispatcher can decide whether to retry.
     #[must_use]
-    pub fn with_disposition(mut self, fate: CommandDisposition) -> Self {
+    pub(crate) fn with_disposition(mut self, fate: CommandDisposition) -> Self {
         self.0.fate = fate;
         self
     }
@@ -192,12 +192,12 @@ impl Problem {
 
     /// Creates the problem for a hold request without a token or account.
     #[must_use]
-    pub fn hold_token_needed() -> Self {
+    pub(crate) fn hold_token_needed() -> Self {
         Self::new(kinds::HOLD_TOKEN_NEEDED)
     }
 
     /// The time after which a client may repeat a request that was shed.
-    pub const OVERLOAD_RETRY_SECONDS: u64 = 3;
+    pub(crate) const OVERLOAD_RETRY_SECONDS: u64 = 3;
 
     /// Returns the problem for a request that was shed.
     #[must_use]

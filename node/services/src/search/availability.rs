@@ -97,7 +97,7 @@ impl PerformanceFilter {
 
 /// Returns the lowest starting price of a performance and of those of its event in the venue's other halls at that time.
 #[must_use]
-pub fn lowest_price_at_start(catalog: &CatalogIndex, performance: &Performance, now_ms: u64) -> Option<i64> {
+pub(crate) fn lowest_price_at_start(catalog: &CatalogIndex, performance: &Performance, now_ms: u64) -> Option<i64> {
     let start_ms = performance.schedule.starts_at_ms;
     catalog
         .showtimes_at(performance.event, performance.venue, start_ms)
@@ -111,7 +111,7 @@ pub fn lowest_price_at_start(catalog: &CatalogIndex, performance: &Performance, 
 
 /// Finds the performance of an indexed event and venue that starts at `start`.
 #[must_use]
-pub fn find_performance_by_start(
+pub(crate) fn find_performance_by_start(
     catalog: &CatalogIndex,
     key: DocumentKey,
     start: Timestamp,

@@ -15,11 +15,11 @@ use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::entity::{Aid, Event, Performance, Venue};
 
 /// A lookup of the number of seats sold for a performance.
-pub type SoldSeatsLookup<'a> = &'a dyn Fn(PerformanceId) -> u64;
+pub(crate) type SoldSeatsLookup<'a> = &'a dyn Fn(PerformanceId) -> u64;
 
 /// Returns an event's documents: one per venue with upcoming performances, or one without a location if there
 /// are none.
-pub fn event_documents(
+pub(crate) fn event_documents(
     catalog: &CatalogIndex,
     id: EventId,
     sold: SoldSeatsLookup<'_>,
@@ -147,7 +147,7 @@ pub const fn accessibility_flag_for(aid: Aid) -> Accessibility {
 }
 
 /// Returns a venue's document. Its popularity is its number of upcoming performances.
-pub fn venue_document(catalog: &CatalogIndex, id: VenueId, now_ms: u64) -> Option<Document> {
+pub(crate) fn venue_document(catalog: &CatalogIndex, id: VenueId, now_ms: u64) -> Option<Document> {
     let venue = catalog.listed_venue(id)?;
     let key = DocumentKey::standalone(EntityClass::Venue, id.0);
     Some(Document {
@@ -159,13 +159,13 @@ pub fn venue_document(catalog: &CatalogIndex, id: VenueId, now_ms: u64) -> Optio
 
 /// Returns a performer's document. Performers are identified by name.
 #[must_use]
-pub fn performer_document(name: &str, popularity: u64) -> Document {
+pub(crate) fn performer_document(name: &str, popularity: u64) -> Document {
     Document { popularity, ..Document::new(performer_key(name), Kind::Person, name) }
 }
 
 /// Returns a performer's document key, which ignores the name's case and accents.
 #[must_use]
-pub fn performer_key(name: &str) -> DocumentKey {
+pub(crate) fn performer_key(name: &str) -> DocumentKey {
     let mut id = [0; 16];
     blake3::Hasher::new_derive_key("marquee 2026 performer")
         .update(fold(name).as_bytes())
@@ -188,7 +188,7 @@ fn venue_location(venue: &Venue) -> VenueLocation {
 
 /// Returns a venue's coordinates, falling back to the center of its postal code or city.
 #[must_use]
-pub fn venue_coordinates(venue: &Venue) -> Option<Point> {
+pub(crate) fn venue_coordinates(venue: &Venue) -> Option<Point> {
     venue.facts.coordinates()
 }
 

@@ -46,12 +46,12 @@ const VENUE_BATCH_SIZE: usize = 4;
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// Indexes catalog changes until `stopping` is canceled.
-pub async fn run_indexer(finder: Arc<SearchService>, clock: Clock, stopping: CancellationToken) {
+pub(crate) async fn run_indexer(finder: Arc<SearchService>, clock: Clock, stopping: CancellationToken) {
     run_supervised_indexer(&Workers::default(), finder, clock, stopping).await;
 }
 
 /// Like [`run_indexer`], and reports the indexer's health to a node's `workers`.
-pub async fn run_supervised_indexer(
+pub(crate) async fn run_supervised_indexer(
     workers: &Workers,
     finder: Arc<SearchService>,
     clock: Clock,

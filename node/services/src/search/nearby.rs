@@ -32,25 +32,25 @@ const MAX_CACHED_CANDIDATES: u64 = 200_000;
 const CACHE_TTL: Duration = Duration::from_secs(60);
 
 /// The cache of feed candidates by grid cell.
-pub struct NearbyCache {
+pub(crate) struct NearbyCache {
     known: Cache<CacheKey, Arc<Vec<Candidate>>>,
     /// For each one-degree square, the last commit that indexed an event there.
     put: RwLock<HashMap<GridSquare, u64>>,
 }
 
 /// A one-degree square, identified by the latitude and longitude of its southwest corner.
-pub type GridSquare = (i16, i16);
+pub(crate) type GridSquare = (i16, i16);
 
 /// Returns the one-degree square that contains `point`.
 #[must_use]
-pub fn grid_square_of(point: Point) -> GridSquare {
+pub(crate) fn grid_square_of(point: Point) -> GridSquare {
     // Both values are within ±180, so the casts cannot truncate.
     (point.lat_deg().floor() as i16, point.lon_deg().floor() as i16)
 }
 
 /// A grid cell's center, with a radius enlarged to cover the requested radius from anywhere in the cell.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct GridCell {
+pub(crate) struct GridCell {
     /// The cell's center.
     pub middle: Point,
     /// The enlarged radius in kilometers; 0 means unlimited.
@@ -61,7 +61,7 @@ pub struct GridCell {
 impl GridCell {
     /// Returns the cell for a location and radius. A radius of 0 means unlimited.
     #[must_use]
-    pub fn containing(point: Point, radius_km: f64) -> Option<Self> {
+    pub(crate) fn containing(point: Point, radius_km: f64) -> Option<Self> {
         let whole_km = if radius_km > 0.0 { radius_km } else { DEFAULT_RADIUS_KM };
         let side_km = whole_km / CELLS_PER_RADIUS;
         let lat_step = (side_km / KM_PER_DEGREE).min(90.0);
@@ -120,7 +120,7 @@ impl Default for NearbyCache {
 
 impl NearbyCache {
     /// Records that `commit` indexed events in these squares.
-    pub fn invalidate(&self, degrees: impl IntoIterator<Item = GridSquare>, commit: u64) {
+    pub(crate) fn invalidate(&self, degrees: impl IntoIterator<Item = GridSquare>, commit: u64) {
         self.put.write().extend(degrees.into_iter().map(|degree| (degree, commit)));
     }
 
@@ -129,7 +129,7 @@ impl NearbyCache {
     ///
     /// # Errors
     /// The error from `find`, shared by all waiting callers.
-    pub async fn get_or_find<E: Send + Sync + 'static>(
+    pub(crate) async fn get_or_find<E: Send + Sync + 'static>(
         &self,
         spot: Option<GridCell>,
         limit: usize,

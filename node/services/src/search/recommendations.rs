@@ -30,7 +30,7 @@ const SCORE_BOOST_PER_STAR: f32 = 0.15;
 
 /// A user's interests, derived from their follows and bookings.
 #[derive(Debug, Clone, Default)]
-pub struct TasteProfile {
+pub(crate) struct TasteProfile {
     events: BTreeSet<EventId>,
     venues: BTreeSet<VenueId>,
     /// Followed performers: the display name by normalized name.
@@ -44,7 +44,7 @@ pub struct TasteProfile {
 
 /// The location and search radius of a feed.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct SearchArea {
+pub(crate) struct SearchArea {
     /// The user's location, if known.
     pub point: Option<Point>,
     /// The radius in kilometers; 0 means unlimited.
@@ -80,7 +80,7 @@ pub struct Recommendation {
 impl TasteProfile {
     /// Derives a user's interests from their follows and bookings.
     #[must_use]
-    pub fn new(
+    pub(crate) fn new(
         catalog: &CatalogIndex,
         follows: &[FollowTarget],
         booked: &[(EventId, PerformanceId)],
@@ -109,7 +109,7 @@ impl TasteProfile {
 
     /// Returns the search index query for these interests.
     #[must_use]
-    pub fn interests(&self, from: SearchArea, since: Timestamp, limit: usize) -> Interests {
+    pub(crate) fn interests(&self, from: SearchArea, since: Timestamp, limit: usize) -> Interests {
         Interests {
             near: from.point,
             radius_km: from.radius_km,
@@ -125,7 +125,7 @@ impl TasteProfile {
     /// Returns `candidates` plus the followed events that they lack, each at its nearest upcoming venue,
     /// however far away.
     #[must_use]
-    pub fn with_followed(
+    pub(crate) fn with_followed(
         &self,
         catalog: &CatalogIndex,
         candidates: &[Candidate],
@@ -178,7 +178,7 @@ impl TasteProfile {
     /// Selects a varied feed, starting with followed events. Each step takes the best remaining candidate and
     /// lowers the scores of similar ones.
     #[must_use]
-    pub fn recommend(
+    pub(crate) fn recommend(
         &self,
         catalog: &CatalogIndex,
         candidates: &[Candidate],

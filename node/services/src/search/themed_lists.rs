@@ -24,7 +24,7 @@ pub const MAX_EVENTS_PER_LIST: usize = 6;
 /// The number of nearest venues considered.
 pub const VENUES_MAX: usize = 100;
 /// The number of upcoming performances considered per venue, besides each event's next one.
-pub const MAX_PERFORMANCES_PER_VENUE: usize = 500;
+pub(crate) const MAX_PERFORMANCES_PER_VENUE: usize = 500;
 /// Venues beyond this distance are considered only if no nearer venue has upcoming performances.
 const NEARBY_RADIUS_KM: f64 = 100.0;
 const HOUR_MS: u64 = 3_600_000;

@@ -17,7 +17,7 @@ use crate::branding::{Color, Palette};
 const LOGO_BOX: (u32, u32) = (160, 48);
 
 /// The seller of an event, as buyers see it.
-pub struct SellerPresentation {
+pub(crate) struct SellerPresentation {
     /// The organization's name, or else `cluster.seller.name`, which may be empty.
     pub name: String,
     /// `None` if the organization has no profile.
@@ -41,7 +41,7 @@ pub struct Logo {
 impl SalesService {
     /// Returns the presentation of an event's seller.
     #[must_use]
-    pub fn seller_presentation(&self, event: &Event) -> SellerPresentation {
+    pub(crate) fn seller_presentation(&self, event: &Event) -> SellerPresentation {
         let brand = self.brand(OrganizationId::from_owner(event.stamp.owner));
         let settings = self.0.settings.load();
         let name = brand.as_ref().map_or(settings.seller.as_str(), Brand::name).to_owned();

@@ -49,7 +49,7 @@ type CodeInputs = ([u8; CLAIMS_BYTES], [u8; 32]);
 /// Returns when a code expires if only the code is known, in Unix milliseconds. A code does not contain the
 /// performance's end, so doors ignore this time and apply the admission rules instead.
 #[must_use]
-pub const fn code_expiry_ms(starts_at_ms: u64) -> u64 {
+pub(crate) const fn code_expiry_ms(starts_at_ms: u64) -> u64 {
     default_closing_ms(starts_at_ms, None, levels::LATEST)
 }
 

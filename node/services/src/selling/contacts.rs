@@ -226,7 +226,7 @@ impl CustomerProfile {
     ///
     /// # Errors
     /// If the venue does not respond, is below feature level 22, or refuses the action.
-    pub async fn change_at(
+    pub(crate) async fn change_at(
         &self,
         replica: &Replica,
         venue: u32,

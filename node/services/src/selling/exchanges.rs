@@ -82,6 +82,6 @@ impl SalesService {
 /// Returns the owner of the hold for an exchange of the order's tickets. It is the buyer, whoever places the hold, so
 /// the limit on open holds also bounds the exchanges that one guest order can have open.
 #[must_use]
-pub fn exchange_holder(order: &Order) -> Holder {
+pub(crate) fn exchange_holder(order: &Order) -> Holder {
     order.buyer.account.map_or(Holder::Guest(order.id.0), Holder::Account)
 }

@@ -145,7 +145,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn seat_count_if_free(&self, request: &HoldRequest) -> Result<Option<u32>, Failure> {
+    pub(crate) fn seat_count_if_free(&self, request: &HoldRequest) -> Result<Option<u32>, Failure> {
         if self.may_be_discounted_to_zero(request) {
             return Ok(Some(seat_count(&request.selection)));
         }
@@ -213,7 +213,7 @@ impl SalesService {
     /// # Errors
     /// [`Refusal::UnknownHold`] for other callers or if the hold has expired at `now_ms`;
     /// [`Refusal::HoldOrdered`] if it has become an order. Also fails if storage fails.
-    pub fn authorized_hold(
+    pub(crate) fn authorized_hold(
         &self,
         id: HoldId,
         secret: Option<Secret>,
@@ -237,7 +237,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If storage fails.
-    pub fn hold_secret(&self, id: HoldId, account: AccountId) -> Result<Option<Secret>, Failure> {
+    pub(crate) fn hold_secret(&self, id: HoldId, account: AccountId) -> Result<Option<Secret>, Failure> {
         let snapshot = self.0.replica.snapshot()?;
         let ledger = snapshot.ledger()?;
         if let Some(hold) = ledger.hold(id)? {

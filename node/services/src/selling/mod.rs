@@ -457,7 +457,7 @@ impl SalesService {
     ///
     /// # Errors
     /// Never. If storage fails, the leader's last report is used.
-    pub fn sold_out_performances(
+    pub(crate) fn sold_out_performances(
         &self,
         ids: impl IntoIterator<Item = PerformanceId>,
     ) -> Result<BTreeSet<PerformanceId>, Failure> {
@@ -530,7 +530,7 @@ fn order_with_follow_up(command: &Command) -> Option<OrderId> {
 
 /// Computes a performance's availability from its seat and area counts.
 #[must_use]
-pub fn availability_of(sold: &read::Performance) -> SeatAvailability {
+pub(crate) fn availability_of(sold: &read::Performance) -> SeatAvailability {
     sold.into()
 }
 

@@ -95,7 +95,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the account's own group does not respond.
-    pub async fn list_account_orders_within(
+    pub(crate) async fn list_account_orders_within(
         &self,
         account: AccountId,
         filter: OrderFilter,

@@ -161,7 +161,7 @@ impl SalesService {
     /// # Errors
     /// If the ledger rejects the command or does not respond.
     #[compile_once]
-    pub async fn submit_cancellation(
+    pub(crate) async fn submit_cancellation(
         &self,
         key: Option<RequestKey>,
         cancellation: Cancellation,
@@ -274,7 +274,7 @@ fn is_payment_processing(status: OrderStatus, payment: &PaymentStatus) -> bool {
 /// Returns the refund, in minor units, if the buyer cancels every ticket that they may cancel at `now_ms`. It
 /// assumes that no ticket was used for entry, and ignores the purchase; see [`SalesService::purchase_view`].
 #[must_use]
-pub fn refund_if_cancelled(order: &Order, now_ms: u64) -> i64 {
+pub(crate) fn refund_if_cancelled(order: &Order, now_ms: u64) -> i64 {
     let Ok(purchase) =
         PurchaseView::new::<std::convert::Infallible>(order, marquee_ledger::levels::TRANSACTIONS, || {
             Ok(None)

@@ -72,7 +72,7 @@ pub enum TicketRole {
 impl TicketRole {
     /// Returns whether this role may start or cancel a transfer without a member's permission.
     #[must_use]
-    pub const fn may_transfer(self) -> bool {
+    pub(crate) const fn may_transfer(self) -> bool {
         match self {
             Self::Holder | Self::Of(OrderRole::Support) => true,
             Self::Invited | Self::Of(OrderRole::Buyer | OrderRole::Seller) => false,

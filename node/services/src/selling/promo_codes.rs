@@ -37,7 +37,7 @@ const LATE_SALES_MS: u64 = 24 * 3_600_000;
 /// The 32 characters of random codes, without the easily confused 0, 1, I and O.
 const ALPHABET: &[u8; 32] = b"23456789ABCDEFGHJKLMNPQRSTUVWXYZ";
 /// The number of random characters in a code, at five bits each.
-pub const RANDOM_CODE_CHARS: usize = 10;
+pub(crate) const RANDOM_CODE_CHARS: usize = 10;
 
 /// An event's codes.
 #[derive(Debug, Default)]
@@ -50,7 +50,7 @@ pub struct CodeList {
 
 /// Derives `count` unguessable codes from a secret, so that a retry creates the same ones.
 #[must_use]
-pub fn random_codes(secret: &[u8; 32], prefix: &str, count: usize) -> Vec<String> {
+pub(crate) fn random_codes(secret: &[u8; 32], prefix: &str, count: usize) -> Vec<String> {
     let mut stream = blake3::Hasher::new_keyed(secret).finalize_xof();
     let next = |_index| {
         let mut bytes = [0; RANDOM_CODE_CHARS];
@@ -173,7 +173,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If the group that stores the code does not respond.
-    pub async fn change_promo_code(
+    pub(crate) async fn change_promo_code(
         &self,
         event: EventId,
         code: &PromoCode,

@@ -51,7 +51,7 @@ impl SalesService {
 
     /// Returns whether a promo code, tier or group discount may reduce the price of a request's tickets to zero.
     #[must_use]
-    pub fn may_be_discounted_to_zero(&self, request: &HoldRequest) -> bool {
+    pub(crate) fn may_be_discounted_to_zero(&self, request: &HoldRequest) -> bool {
         if request.options.as_ref().is_some_and(|options| !options.promo_code.is_empty()) {
             return true;
         }

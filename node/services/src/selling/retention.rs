@@ -75,7 +75,7 @@ pub struct RetentionSchedule {
 }
 
 /// Like [`run_incremental_retention_worker`], but rebuilds the schedule in every round.
-pub async fn run_retention_worker(replica: Replica, periods: Retention) {
+pub(crate) async fn run_retention_worker(replica: Replica, periods: Retention) {
     let worker = replica.register_worker("retention");
     worker.run_on_leader(|| run_rounds(&worker, &replica, periods, RetentionSchedule::default())).await;
 }

@@ -84,7 +84,7 @@ impl SalesService {
 
     /// Returns the legal name of the organization that owns an event, if it has entered one.
     #[must_use]
-    pub fn seller_legal_name(&self, event: EventId) -> Option<String> {
+    pub(crate) fn seller_legal_name(&self, event: EventId) -> Option<String> {
         let catalog = self.0.replica.catalog_cache().read();
         let seller = catalog.organizations().get(Resource::Event(event).organization(&catalog)?)?;
         Some(seller.profile.legal_name.clone()).filter(|name| !name.is_empty())

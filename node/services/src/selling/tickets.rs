@@ -106,7 +106,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If a group does not respond.
-    pub async fn orders_transferred_to(
+    pub(crate) async fn orders_transferred_to(
         &self,
         account: AccountId,
         before: Option<OrderId>,
@@ -119,7 +119,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If a group does not respond.
-    pub async fn orders_bought_by(
+    pub(crate) async fn orders_bought_by(
         &self,
         account: AccountId,
         before: Option<OrderId>,
@@ -133,7 +133,7 @@ impl SalesService {
     ///
     /// # Errors
     /// If a group does not respond.
-    pub async fn orders_involving(
+    pub(crate) async fn orders_involving(
         &self,
         account: AccountId,
         before: Option<OrderId>,

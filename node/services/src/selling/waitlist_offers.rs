@@ -167,7 +167,7 @@ pub async fn request_confirmation(
 ///
 /// # Errors
 /// If the recipient's group does not respond.
-pub async fn find_request(
+pub(crate) async fn find_request(
     replica: &Replica,
     performance: PerformanceId,
     token: ConfirmationToken,

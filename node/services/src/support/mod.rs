@@ -84,7 +84,7 @@ pub enum AgentScope {
 impl AgentScope {
     /// Returns the scope that these roles grant without a membership, or `None` if the account is not an agent.
     #[must_use]
-    pub fn from_roles(account: AccountId, roles: Roles) -> Option<Self> {
+    pub(crate) fn from_roles(account: AccountId, roles: Roles) -> Option<Self> {
         if roles.may_act_as(Role::Support) {
             Some(Self::All)
         } else {
@@ -171,7 +171,7 @@ async fn fetch_conversation(replica: &Replica, id: ConversationId) -> Result<Con
 /// # Errors
 /// [`Error::Unknown`], also if the caller may not see it.
 #[compile_once]
-pub async fn read_as_requester(
+pub(crate) async fn read_as_requester(
     replica: &Replica,
     id: ConversationId,
     asker: &CallerCredentials,
@@ -195,7 +195,7 @@ pub async fn read_as_requester(
 /// # Errors
 /// [`Error::Forbidden`]; [`Error::Unknown`], also if the conversation is outside the agent's scope.
 #[compile_once]
-pub async fn read_as_agent(
+pub(crate) async fn read_as_agent(
     replica: &Replica,
     id: ConversationId,
     by: &Claims,
@@ -274,7 +274,7 @@ pub async fn assign(replica: &Replica, id: ConversationId, to: Option<AccountId>
 ///
 /// # Errors
 /// [`Refusal::Asked`].
-pub async fn set_state(
+pub(crate) async fn set_state(
     replica: &Replica,
     id: ConversationId,
     state: ConversationStatus,

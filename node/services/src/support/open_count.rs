@@ -15,7 +15,7 @@ use moka::future::Cache;
 use super::{AgentScope, Error, list_for_agent};
 
 /// The cap on the count.
-pub const MAX_COUNT: usize = 100;
+pub(crate) const MAX_COUNT: usize = 100;
 /// How long a count is cached.
 const CACHE_TTL: Duration = Duration::from_secs(10);
 /// The maximum number of cached counts.

@@ -17,12 +17,12 @@ use super::tokens::SessionId;
 use super::user_agent::UserAgent;
 
 /// The maximum number of sessions per account. Opening another ends the least recently used one.
-pub const SESSIONS_MAX: usize = 20;
+pub(crate) const SESSIONS_MAX: usize = 20;
 /// The maximum number of orders in one [`Command::FinishDeletion`].
-pub const DELETION_BATCH_MAX: usize = 200;
+pub(crate) const DELETION_BATCH_MAX: usize = 200;
 /// How long a used refresh token may be presented again, in milliseconds. The response may have been lost, or
 /// several browser tabs may refresh at once.
-pub const REFRESH_GRACE_MS: u64 = 30_000;
+pub(crate) const REFRESH_GRACE_MS: u64 = 30_000;
 
 /// An account command.
 ///

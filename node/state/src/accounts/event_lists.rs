@@ -16,7 +16,7 @@ pub const WATCHLIST_NAME: &str = "watchlist";
 /// The maximum number of lists per account.
 pub const LISTS_MAX: usize = 30;
 /// The maximum number of events per list.
-pub const LIST_EVENTS_MAX: usize = 500;
+pub(crate) const LIST_EVENTS_MAX: usize = 500;
 /// The maximum length of a list's name, in characters.
 pub const LIST_NAME_CHARS_MAX: usize = 80;
 

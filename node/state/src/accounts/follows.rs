@@ -13,7 +13,7 @@ use redb::{ReadableTable, Table};
 use serde::Deserialize;
 
 /// The maximum number of follows per account.
-pub const FOLLOWS_MAX: usize = 500;
+pub(crate) const FOLLOWS_MAX: usize = 500;
 /// The maximum length of a performer's name, in characters.
 pub const PERFORMER_CHARS_MAX: usize = 200;
 

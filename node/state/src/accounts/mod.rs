@@ -41,7 +41,7 @@ pub mod user_agent;
 
 pub use command::{Change, Command, Outcome, Refusal};
 pub use email::{EmailAddress, shard_of};
-pub use email_state::EmailState;
+pub(crate) use email_state::EmailState;
 pub use entity::{Account, Session};
 pub use follows::{Follow, FollowTarget, Performer};
 pub use part::Accounts;
@@ -50,6 +50,7 @@ pub use personal_data::{PersonName, ZipCode};
 pub use refresh_token::RefreshToken;
 pub use revocations::Revocations;
 pub use roles::{Role, Roles};
-pub use tables::{OperatorCache, PendingDeletion, Snapshot};
+pub use tables::{OperatorCache, Snapshot};
+pub(crate) use tables::PendingDeletion;
 pub use tokens::{AccessTokens, Claims, SessionId};
 pub use user_agent::UserAgent;

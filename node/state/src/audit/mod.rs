@@ -20,4 +20,4 @@ pub use tables::Snapshot;
 /// The id of the platform's log, which is stored in account shard 0.
 pub const PLATFORM_LOG: OrganizationId = OrganizationId(0);
 /// How long an entry is kept: 400 days, so that a yearly review sees a whole year.
-pub const RETENTION_MS: u64 = 400 * 24 * 3_600_000;
+pub(crate) const RETENTION_MS: u64 = 400 * 24 * 3_600_000;

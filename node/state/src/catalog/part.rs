@@ -128,7 +128,7 @@ impl Catalog {
     /// Returns the epoch at which this group owns a venue. It is 0 for a venue that never moved, and for
     /// entities without a venue.
     #[must_use]
-    pub fn epoch_of(&self, owner: u32) -> u64 {
+    pub(crate) fn epoch_of(&self, owner: u32) -> u64 {
         self.migrations.get(&owner).map_or(0, |migration| migration.epoch)
     }
 

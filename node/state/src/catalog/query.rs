@@ -180,7 +180,7 @@ impl CatalogIndex {
 
     /// Returns the `limit` most recently announced of all the [events](Self::events) that match.
     #[must_use]
-    pub fn newest_events(&self, filter: &EventFilter, now_ms: u64, limit: usize) -> Vec<ListedEvent> {
+    pub(crate) fn newest_events(&self, filter: &EventFilter, now_ms: u64, limit: usize) -> Vec<ListedEvent> {
         self.newest_events_of(None, filter, now_ms, limit)
     }
 
@@ -310,7 +310,7 @@ impl CatalogIndex {
 
     /// Returns up to `limit` upcoming events of one kind at a venue, ordered by their next performance.
     #[must_use]
-    pub fn upcoming_events_at(
+    pub(crate) fn upcoming_events_at(
         &self,
         venue: VenueId,
         kind: EventKind,

@@ -147,7 +147,7 @@ impl VenueDetails {
 
     /// Returns the details to store for a venue whose tax has been `current`.
     #[must_use]
-    pub fn with_tax_resolved(&self, current: Option<Tax>) -> Self {
+    pub(crate) fn with_tax_resolved(&self, current: Option<Tax>) -> Self {
         let tax = if self.tax.is_some() { self.tax() } else { current };
         Self { tax: tax.map(TaxSetting::Set), ..self.clone() }
     }
@@ -202,7 +202,7 @@ impl TermsOfSale {
     /// Returns the changes that give a new performance in `currency` the same rules. Rules with amounts in another
     /// currency are left out.
     #[must_use]
-    pub fn rule_changes_in(&self, currency: Currency) -> Vec<RuleChange> {
+    pub(crate) fn rule_changes_in(&self, currency: Currency) -> Vec<RuleChange> {
         let mut changes = self.rule_changes();
         changes.retain(|change| currency == self.currency || change.field_with_amounts().is_none());
         changes

@@ -131,7 +131,7 @@ impl SeatFlags {
     /// Reserved for the companion of the person in the adjacent wheelchair space.
     pub const COMPANION: u8 = 2;
     /// An aisle or gap separates the seat from the previous one.
-    pub const GAP_BEFORE: u8 = 4;
+    pub(crate) const GAP_BEFORE: u8 = 4;
     /// The view is restricted, for example by a pillar, railing or balcony edge.
     pub const RESTRICTED_VIEW: u8 = 8;
 

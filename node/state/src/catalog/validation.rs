@@ -39,7 +39,7 @@ pub const DURATION_MINUTES_RANGE: RangeInclusive<u32> = 1..=100_000;
 /// The maximum refund share, in percent.
 pub const REFUND_PERCENT_MAX: u16 = 100;
 /// The allowed range of years.
-pub const YEAR_RANGE: RangeInclusive<i16> = 1970..=2200;
+pub(crate) const YEAR_RANGE: RangeInclusive<i16> = 1970..=2200;
 /// The maximum number of errors that are reported for one document.
 const FAULTS_MAX: usize = 1_000;
 

@@ -36,7 +36,8 @@ pub use extended::{
     ExtendedCommand, ExtendedOutcome, ExtendedRefusal, ExtendedResult, NamedRecord, OfficeClaims, VenueClaim,
 };
 use marquee_replication::GroupId;
-pub use part::{Directory, ShardOccupancy};
+pub use part::Directory;
+pub(crate) use part::ShardOccupancy;
 pub use rules::{PlacementRule, PlacementRules, RegionRule};
 pub use signing_keys::{KeyKind, SigningKeyRecord};
 pub use tables::Snapshot;

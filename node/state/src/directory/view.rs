@@ -222,7 +222,7 @@ impl DirectoryView {
     /// Returns the shared group whose preferred leader is nearest to a point, or `None` if the locations are
     /// unknown. A group whose founder [is gone](Self::is_founder_gone) gets no new venues.
     #[must_use]
-    pub fn nearest_group(&self, point: Option<crate::catalog::entity::Point>) -> Option<GroupId> {
+    pub(crate) fn nearest_group(&self, point: Option<crate::catalog::entity::Point>) -> Option<GroupId> {
         let groups = self.groups.values().filter(|group| group.kind == GroupKind::Shared);
         groups
             .filter(|group| !self.is_founder_gone(group.id))

@@ -14,7 +14,7 @@ pub fn encode_command(command: &Command) -> Bytes {
 /// Decodes a command. Returns `None` if this version cannot read it, for example because a newer version
 /// wrote it, and for an extended command, which needs [`LogCommand::decode`](super::LogCommand::decode).
 #[must_use]
-pub fn decode_command(command: &Bytes) -> Option<Command> {
+pub(crate) fn decode_command(command: &Bytes) -> Option<Command> {
     rmp_serde::from_slice(command).ok()
 }
 

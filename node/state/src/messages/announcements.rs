@@ -18,9 +18,9 @@ pub const TEXT_CHARS_MAX: usize = 1_000;
 /// The maximum number of performances per announcement.
 pub const PERFORMANCES_MAX: usize = 500;
 /// The maximum number of announcements per organizer per day.
-pub const PER_ORGANIZER_DAILY_MAX: usize = 20;
+pub(crate) const PER_ORGANIZER_DAILY_MAX: usize = 20;
 /// The maximum number of announcements per performance per day.
-pub const PER_PERFORMANCE_DAILY_MAX: usize = 3;
+pub(crate) const PER_PERFORMANCE_DAILY_MAX: usize = 3;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// The number of announcements kept per account.
 pub const RETAINED_PER_ACCOUNT_MAX: usize = 200;

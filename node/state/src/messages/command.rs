@@ -22,11 +22,11 @@ use crate::accounts::EmailAddress;
 pub const MESSAGE_BATCH_MAX: usize = 1_000;
 /// The maximum number of messages per recipient per day in each [rate-limited](super::entity::RateLimitCategory)
 /// category.
-pub const PER_RECIPIENT_DAILY_MAX: usize = 5;
+pub(crate) const PER_RECIPIENT_DAILY_MAX: usize = 5;
 /// The maximum number of new-question notifications per support agent per day.
-pub const AGENT_ALERTS_PER_DAY_MAX: usize = 50;
+pub(crate) const AGENT_ALERTS_PER_DAY_MAX: usize = 50;
 /// The maximum stored length of a failure reason, in bytes.
-pub const FAILURE_REASON_BYTES_MAX: usize = 500;
+pub(crate) const FAILURE_REASON_BYTES_MAX: usize = 500;
 
 /// A message command. All are idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -207,7 +207,7 @@ pub enum MessageSubject {
 
 /// A category of messages with a daily limit per recipient. Each category is counted separately.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RateLimitCategory {
+pub(crate) enum RateLimitCategory {
     /// Password resets, verification links and booking lookups. Anyone who knows the e-mail address can
     /// trigger them. From feature level 9, password resets are counted separately.
     WaysIn,
@@ -254,7 +254,7 @@ impl MessageSubject {
 
     /// Returns the message's rate limit category, if it has one.
     #[must_use]
-    pub const fn rate_limit_category(&self) -> Option<RateLimitCategory> {
+    pub(crate) const fn rate_limit_category(&self) -> Option<RateLimitCategory> {
         match self {
             Self::Password { .. } | Self::Bookings | Self::Address { .. } => Some(RateLimitCategory::WaysIn),
             Self::Conversation { line: 1, .. } => Some(RateLimitCategory::Questions),
@@ -281,7 +281,7 @@ impl MessageSubject {
 
     /// Returns whether the message is sent even to an e-mail address that is suppressed after a hard bounce.
     #[must_use]
-    pub const fn bypasses_suppression(&self, level: Level) -> bool {
+    pub(crate) const fn bypasses_suppression(&self, level: Level) -> bool {
         match self {
             // The recipient requested these.
             Self::Password { .. }

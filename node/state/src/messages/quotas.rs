@@ -24,7 +24,7 @@ use crate::levels;
 use crate::tables::tables;
 
 /// The shard that stores the counters of [`QuotaCharge`]s.
-pub const QUOTA_SHARD: u32 = 0;
+pub(crate) const QUOTA_SHARD: u32 = 0;
 
 const DAY_MS: u64 = 24 * 3_600_000;
 /// The interval between password resets to a recipient who has reached the daily limit. It is shorter than the

@@ -23,9 +23,9 @@ pub const DAY_OFFSET_RANGE: std::ops::RangeInclusive<i16> = -365..=60;
 /// The maximum number of price categories per message.
 pub const PRICE_CATEGORIES_MAX: usize = 50;
 /// The maximum number of scheduled messages per account.
-pub const PER_ACCOUNT_MAX: usize = 200;
+pub(crate) const PER_ACCOUNT_MAX: usize = 200;
 /// The maximum number of scheduled messages with the same day offset for the same performances.
-pub const SAME_DAY_MAX: usize = 3;
+pub(crate) const SAME_DAY_MAX: usize = 3;
 /// The maximum number of send records that one removal deletes, from feature level 16 on.
 pub(super) const REMOVAL_BATCH_MAX: u32 = 250;
 const MINUTES_PER_DAY: u16 = 24 * 60;

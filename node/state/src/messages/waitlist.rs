@@ -20,7 +20,7 @@ use crate::levels;
 use crate::tables::{RecordBytes, tables};
 
 /// The maximum length of a waitlist.
-pub const WAITLIST_LENGTH_MAX: u64 = 10_000;
+pub(crate) const WAITLIST_LENGTH_MAX: u64 = 10_000;
 
 /// A person on a waitlist.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -11,17 +11,17 @@ use crate::accounts::EmailAddress;
 use crate::directory::TokenHash;
 
 /// The maximum number of members of an organization.
-pub const MEMBERS_MAX: usize = 200;
+pub(crate) const MEMBERS_MAX: usize = 200;
 /// The maximum number of open invitations of an organization.
-pub const INVITATIONS_MAX: usize = 100;
+pub(crate) const INVITATIONS_MAX: usize = 100;
 /// The maximum number of API keys of an organization.
-pub const API_KEYS_MAX: usize = 50;
+pub(crate) const API_KEYS_MAX: usize = 50;
 /// The maximum number of venue shares of an organization.
-pub const SHARES_MAX: usize = 500;
+pub(crate) const SHARES_MAX: usize = 500;
 /// The maximum number of venues that a role can be limited to.
 pub const MEMBER_VENUES_MAX: usize = 50;
 /// An account that belongs to this many organizations cannot create or join another.
-pub const ORGANIZATIONS_PER_ACCOUNT_MAX: usize = 20;
+pub(crate) const ORGANIZATIONS_PER_ACCOUNT_MAX: usize = 20;
 /// How long an invitation is valid: seven days.
 pub const INVITATION_LIFETIME_MS: u64 = 7 * 24 * 3_600_000;
 /// The minimum interval between two records of an API key's use.

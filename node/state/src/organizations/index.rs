@@ -87,7 +87,7 @@ impl OrganizationIndex {
 
     /// Returns whether any organization is suspended.
     #[must_use]
-    pub fn has_suspended(&self) -> bool {
+    pub(crate) fn has_suspended(&self) -> bool {
         !self.suspended.is_empty()
     }
 

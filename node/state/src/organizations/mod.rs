@@ -41,7 +41,7 @@ pub use erasure::erases_data;
 pub use extended::{ExtendedCommand, ExtendedEdit, ExtendedOutcome, ExtendedRefusal, ExtendedResult};
 pub use extension::{OperatorControls, OrganizationExtension};
 pub use host_name::{HostCheck, HostClaim, HostNames};
-pub use index::OrganizationIndex;
+pub(crate) use index::OrganizationIndex;
 pub use marquee_ledger::OrganizationId;
 pub use part::Organizations;
 pub use payment_block::{PaymentBlock, PaymentBlockReason};

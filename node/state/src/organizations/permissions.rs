@@ -83,7 +83,7 @@ impl Permission {
 
     /// Returns whether an organization has this permission before an operator approves it.
     #[must_use]
-    pub const fn is_part_of_setup(self) -> bool {
+    pub(crate) const fn is_part_of_setup(self) -> bool {
         OrganizationStatus::Pending.allows(self.capability())
     }
 }

@@ -105,7 +105,7 @@ impl RatingSummary {
 
     /// Returns the sum of all ratings.
     #[must_use]
-    pub fn total_stars(&self) -> u64 {
+    pub(crate) fn total_stars(&self) -> u64 {
         (1..).zip(self.counts).map(|(stars, count)| stars * u64::from(count)).sum()
     }
 
@@ -138,7 +138,7 @@ impl RatingSummary {
 
     /// Returns the sum of this summary and `other`.
     #[must_use]
-    pub fn merged_with(mut self, other: &Self) -> Self {
+    pub(crate) fn merged_with(mut self, other: &Self) -> Self {
         for (count, more) in self.counts.iter_mut().zip(other.counts) {
             *count = count.saturating_add(more);
         }

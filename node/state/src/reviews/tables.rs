@@ -146,7 +146,7 @@ impl<'t> Snapshot<'t> {
     ///
     /// # Errors
     /// Fails on a storage error.
-    pub fn all_summaries(&self) -> Result<Vec<Change>, FatalError> {
+    pub(crate) fn all_summaries(&self) -> Result<Vec<Change>, FatalError> {
         let table = self.names.summaries.read(self.state)?;
         table.map_or_else(|| Ok(Vec::new()), |table| read_summaries(&table))
     }

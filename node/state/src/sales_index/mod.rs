@@ -24,7 +24,8 @@ pub mod views;
 mod writer;
 
 use marquee_ledger::{Currency, EventId, FatalError, OrganizationId, PerformanceId};
-pub use reader::{Direction, IndexRow, IndexRows, KeyRange, SalesIndex};
+pub use reader::{KeyRange, SalesIndex};
+pub(crate) use reader::{Direction, IndexRow, IndexRows};
 use redb::ReadableTable;
 pub use views::View;
 pub use views::totals::{AllTimeSales, offset_table_start_ms};

@@ -12,7 +12,7 @@ use super::entity::{
 use crate::accounts::EmailAddress;
 
 /// The maximum number of e-mails that one command dequeues.
-pub const EMAIL_BATCH_MAX: usize = 200;
+pub(crate) const EMAIL_BATCH_MAX: usize = 200;
 
 /// A support command.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -12,14 +12,14 @@ pub const SUBJECT_CHARS_MAX: usize = 150;
 /// The maximum length of a message, in characters.
 pub const TEXT_CHARS_MAX: usize = 4_000;
 /// The maximum number of messages per conversation.
-pub const CONVERSATION_LENGTH_MAX: u16 = 200;
+pub(crate) const CONVERSATION_LENGTH_MAX: u16 = 200;
 /// The conversation length at which the requester can no longer write. The remaining messages are reserved
 /// for agents.
-pub const REQUESTER_MESSAGES_MAX: u16 = 180;
+pub(crate) const REQUESTER_MESSAGES_MAX: u16 = 180;
 /// The maximum number of new conversations per requester per day.
-pub const CONVERSATIONS_PER_DAY_MAX: usize = 10;
+pub(crate) const CONVERSATIONS_PER_DAY_MAX: usize = 10;
 /// The maximum number of messages per requester per day, across all their conversations.
-pub const MESSAGES_PER_DAY_MAX: u16 = 50;
+pub(crate) const MESSAGES_PER_DAY_MAX: u16 = 50;
 
 /// The person who asks for help.
 #[derive(Debug, Clone, PartialEq, Eq, Stored, Deserialize)]

@@ -10,7 +10,7 @@ use super::entity::{
 use super::tables::DeliveryCursor;
 
 /// The maximum number of endpoints per account.
-pub const ENDPOINTS_MAX: usize = 10;
+pub(crate) const ENDPOINTS_MAX: usize = 10;
 /// The maximum length of an endpoint URL, in bytes.
 pub const URL_BYTES_MAX: usize = 500;
 /// The maximum number of deliveries that one command queues, settles or replays.
@@ -18,9 +18,9 @@ pub const DELIVERY_BATCH_MAX: usize = 1_000;
 /// The maximum number of deliveries that one step of an endpoint's removal deletes.
 pub const REMOVAL_BATCH_MAX: u32 = 250;
 /// The number of deliveries kept per endpoint. The oldest are deleted first.
-pub const RETAINED_DELIVERIES_MAX: u32 = 50_000;
+pub(crate) const RETAINED_DELIVERIES_MAX: u32 = 50_000;
 /// The number of attempts kept per delivery.
-pub const RETAINED_ATTEMPTS_MAX: usize = 8;
+pub(crate) const RETAINED_ATTEMPTS_MAX: usize = 8;
 /// The maximum stored length of a response, in bytes.
 pub const RESPONSE_BYTES_MAX: usize = 300;
 

@@ -41,7 +41,7 @@ use marquee_replication::testing::SeededRng;
 use marquee_replication::{Level, NodeId};
 
 pub(super) use self::audit::CommerceAudit;
-pub use self::audit::CommerceStats;
+pub(crate) use self::audit::CommerceStats;
 use self::buyers::Shopper;
 pub(super) use self::buyers::request_document;
 use self::cases::{STAFF, select_cases};

@@ -31,7 +31,7 @@ pub(super) const MEMBER_CREATOR: (AccountId, u64) = (AccountId(9), 3);
 
 /// An office's response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OfficeResponse {
+pub(crate) struct OfficeResponse {
     pub(super) by: LogPosition,
     pub(super) result: Result<Option<OfficeOutcome>, Refusal>,
     pub(in crate::cluster) receipt: Option<Receipt>,

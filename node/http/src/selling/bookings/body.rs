@@ -200,7 +200,7 @@ impl BankTransferBody {
 /// A ticket of an order.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Ticket)]
-pub struct TicketBody {
+pub(crate) struct TicketBody {
     /// Unique id of the ticket.
     #[schema(value_type = String, example = "tkt_01kc0000000000000000000001")]
     id: TicketId,
@@ -336,7 +336,7 @@ struct JournalReceiptBody {
 }
 
 /// The performance, venue and seat map needed to render an order.
-pub struct OrderRenderer<'a> {
+pub(crate) struct OrderRenderer<'a> {
     app: &'a App,
     details: PerformanceDetails,
     map: std::sync::Arc<HallMap>,

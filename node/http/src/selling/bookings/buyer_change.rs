@@ -19,7 +19,7 @@ use crate::{App, Problem, routes, selling::guest_tokens};
 #[derive(Debug, Clone, Deserialize, ToSchema)]
 #[schema(as = BuyerChange)]
 #[serde(deny_unknown_fields)]
-pub struct BuyerChangeForm {
+pub(crate) struct BuyerChangeForm {
     /// The name on the tickets.
     #[schema(example = "Ada Lovelace")]
     pub name: Option<String>,

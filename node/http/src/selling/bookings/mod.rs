@@ -20,7 +20,8 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
 use body::OrderBody;
-pub use body::{OrderRenderer, TicketBody, ticket_link};
+pub use body::ticket_link;
+pub(crate) use body::{OrderRenderer, TicketBody};
 use marquee_ledger::checkout::HoldOptions;
 use marquee_ledger::command::HoldRequest;
 use marquee_ledger::{EventId, HoldId, OrderId, PerformanceId, TicketId};
@@ -29,7 +30,7 @@ use marquee_services::selling::order_lists::OrderFilter;
 use marquee_services::selling::orders::OrderWithReceipt;
 use marquee_services::selling::permissions::CallerCredentials;
 use marquee_services::selling::remote_records::RemoteRecords;
-pub use marquee_services::selling::use_cases::PAYMENT_METHOD_BYTES_MAX;
+pub(crate) use marquee_services::selling::use_cases::PAYMENT_METHOD_BYTES_MAX;
 use marquee_services::selling::use_cases::{self, ActingAs, Contact, OrderInput, StaffChoices};
 pub(crate) use marquee_services::selling::use_cases::{
     NAME_CHARS_MAX, REASON_CHARS_MAX, load_authorized_order, validate_contact, validate_line,

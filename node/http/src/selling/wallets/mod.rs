@@ -37,7 +37,7 @@ pub fn usable_apple_provider<'w>(app: &App, wallets: &'w Providers) -> Option<&'
 
 /// Like [`usable_apple_provider`], for the providers that the node started with.
 #[must_use]
-pub fn apple_provider(app: &App) -> Option<&AppleWalletClient> {
+pub(crate) fn apple_provider(app: &App) -> Option<&AppleWalletClient> {
     usable_apple_provider(app, &app.wallets)
 }
 

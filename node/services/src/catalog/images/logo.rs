@@ -13,7 +13,7 @@ use crate::catalog::CatalogWriter;
 impl ImageService {
     /// Checks the organization's image quota and replicates a logo's file. The caller must be authorized, and then
     /// stores the result in the profile.
-    pub async fn store_logo(
+    pub(crate) async fn store_logo(
         &self,
         replica: &Replica,
         organization: &Organization,

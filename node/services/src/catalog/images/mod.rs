@@ -14,9 +14,10 @@ use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use marquee_cluster::images::{ImageStore, ReplicateError};
 use marquee_pictures::MasterImage;
-pub use marquee_pictures::{Encoding, InvalidImage, MEGAPIXELS_ANY_FORMAT, MEGAPIXELS_MAX, UPLOAD_BYTES_MAX};
+pub use marquee_pictures::{Encoding, MEGAPIXELS_ANY_FORMAT, MEGAPIXELS_MAX, UPLOAD_BYTES_MAX};
+pub(crate) use marquee_pictures::InvalidImage;
 use marquee_webhooks::{DownloadError, Downloader};
-pub use renditions::RenditionCache;
+pub(crate) use renditions::RenditionCache;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::catalog::WriteError;
@@ -88,7 +89,7 @@ impl ImageService {
     }
 
     /// Like [`Self::receive_upload`], with the lower pixel limits of a logo.
-    pub async fn receive_logo<E: From<InvalidImage>>(
+    pub(crate) async fn receive_logo<E: From<InvalidImage>>(
         &self,
         upload: impl Future<Output = Result<Bytes, E>>,
     ) -> Result<MasterImage, E> {

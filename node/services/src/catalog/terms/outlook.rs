@@ -15,7 +15,7 @@ use super::{
 use crate::RequestContext;
 
 /// The start of the notional performance for which a layer is resolved. No tier ends after it.
-pub const DISTANT_START_MS: u64 = u64::MAX / 2;
+pub(crate) const DISTANT_START_MS: u64 = u64::MAX / 2;
 
 /// Returns the venues at which a layer can apply, without regard to a price list's conditions.
 #[must_use]

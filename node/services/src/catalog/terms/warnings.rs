@@ -73,7 +73,7 @@ impl<'t> WarningContext<'t> {
 
     /// Sets whether the terms are those of an automatic price list that always loses to other lists.
     #[must_use]
-    pub const fn with_shadowed_list(self, is_shadowed_list: bool) -> Self {
+    pub(crate) const fn with_shadowed_list(self, is_shadowed_list: bool) -> Self {
         Self { is_shadowed_list, ..self }
     }
 }

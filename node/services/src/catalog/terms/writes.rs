@@ -55,7 +55,7 @@ impl CatalogWriter {
     /// # Errors
     /// See [`write`](Self::write).
     #[compile_once]
-    pub async fn write_with_limits(
+    pub(crate) async fn write_with_limits(
         &self,
         key: Option<RequestKey>,
         mut action: Action,

@@ -21,7 +21,7 @@ use marquee_ledger::change::SeatChange;
 use marquee_ledger::{Change, OrderId, PerformanceId};
 use marquee_replication::GroupId;
 use marquee_state::machine::CommitListener;
-pub use orders::OrderWatch;
+pub(crate) use orders::OrderWatch;
 use orders::OrderWatchRegistry;
 pub use pacer::StreamPacer;
 use seats::SeatWatchRegistry;
@@ -66,12 +66,12 @@ impl LiveUpdates {
 
     /// Publishes a change committed on another node. `change` covers all sequence numbers from `first_seq`
     /// on. Never blocks.
-    pub fn publish_seats(&self, first_seq: u64, change: SeatChange) {
+    pub(crate) fn publish_seats(&self, first_seq: u64, change: SeatChange) {
         self.seats.publish_range(first_seq, change);
     }
 
     /// Resets all watchers of a performance, so that they restart from a snapshot.
-    pub fn reset_watchers(&self, performance: PerformanceId) {
+    pub(crate) fn reset_watchers(&self, performance: PerformanceId) {
         self.seats.reset_watchers(performance);
     }
 
@@ -82,7 +82,7 @@ impl LiveUpdates {
     }
 
     /// Watches an order. To miss no change, call this first, then read the order, then wait.
-    pub fn watch_order(&self, order: OrderId) -> OrderWatch {
+    pub(crate) fn watch_order(&self, order: OrderId) -> OrderWatch {
         self.start_dispatchers();
         self.orders.watch(order)
     }

@@ -34,7 +34,7 @@ struct WatcherTable {
 }
 
 /// Waits for the next change of an order.
-pub struct OrderWatch {
+pub(crate) struct OrderWatch {
     orders: Arc<OrderWatchRegistry>,
     key: (OrderId, u64),
     told: oneshot::Receiver<()>,
@@ -124,7 +124,7 @@ impl OrderWatchRegistry {
 impl OrderWatch {
     /// Resolves once a change has been committed since the watch began. It may also resolve without one, if
     /// the queue overflowed or the venue moved to another group, so always reread the order.
-    pub async fn changed(mut self) {
+    pub(crate) async fn changed(mut self) {
         // The sender is dropped only with the whole registry, and then there is nothing to wait for.
         _ = (&mut self.told).await;
     }

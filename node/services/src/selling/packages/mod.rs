@@ -23,11 +23,9 @@ use marquee_state::keys::random_bytes;
 use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resource};
 use marquee_state::partition::Partition;
 use moka::sync::Cache;
-pub use personal_data::SubscriberData;
-pub use renewals::{
-    advance_renewals, erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal,
-    release_renewal, renewal_page,
-};
+pub(crate) use personal_data::SubscriberData;
+pub use renewals::{erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal, release_renewal, renewal_page};
+pub(crate) use renewals::advance_renewals;
 pub use subscribers::{
     find_other_tickets, give_added_date, list_subscriptions, release_added_date, take_added_date,
 };
@@ -126,7 +124,7 @@ pub async fn managed_package(context: &RequestContext, id: PackageId) -> Result<
 /// # Errors
 /// `unknown-package`, or the reason for the denial.
 #[compile_once]
-pub async fn authorize_package(
+pub(crate) async fn authorize_package(
     context: &RequestContext,
     permission: Permission,
     id: PackageId,

@@ -145,7 +145,7 @@ pub async fn erase_renewal(
 /// # Errors
 /// `unknown-package`.
 #[compile_once]
-pub async fn advance_renewals(replica: &Replica, id: PackageId) -> Result<(), Problem> {
+pub(crate) async fn advance_renewals(replica: &Replica, id: PackageId) -> Result<(), Problem> {
     while submit_counting(replica, id, PackageAction::Advance).await? > 0 {}
     Ok(())
 }

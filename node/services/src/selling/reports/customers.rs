@@ -43,7 +43,7 @@ pub struct CustomerList {
 
 /// One customer's purchases.
 #[derive(Debug)]
-pub struct CustomerHistory {
+pub(crate) struct CustomerHistory {
     /// The totals of all purchases.
     pub customer: Customer,
     /// The purchases, newest first.
@@ -86,7 +86,7 @@ impl SalesService {
 
     /// Returns the totals of an e-mail address and a page of its purchases from the grant's organization, at the venues
     /// that it covers.
-    pub async fn customer_purchases(
+    pub(crate) async fn customer_purchases(
         &self,
         grant: &Grant,
         email: &str,
@@ -97,7 +97,7 @@ impl SalesService {
     }
 
     /// Like [`customer_purchases`](Self::customer_purchases), with the orders that `query` selects.
-    pub async fn customer_page(
+    pub(crate) async fn customer_page(
         &self,
         grant: &Grant,
         email: &str,
@@ -114,7 +114,7 @@ impl SalesService {
     }
 
     /// Returns the first 1,000 [`customer_purchases`](Self::customer_purchases).
-    pub async fn customer_history(&self, grant: &Grant, email: &str) -> CustomerHistory {
+    pub(crate) async fn customer_history(&self, grant: &Grant, email: &str) -> CustomerHistory {
         let (customer, page, gaps) = self.customer_purchases(grant, email, None, HISTORY_ORDERS_MAX).await;
         let is_partial = page.next.is_some() || !gaps.is_empty();
         CustomerHistory { customer, orders: page.orders, used_tickets: page.used_tickets, is_partial }

@@ -34,7 +34,7 @@ pub const STATUSES: [OrderStatus; 6] = [
     OrderStatus::Unfulfilled,
 ];
 /// The sales channels, in display order.
-pub const CHANNELS: [Channel; 3] = [Channel::Online, Channel::Counter, Channel::Reseller];
+pub(crate) const CHANNELS: [Channel; 3] = [Channel::Online, Channel::Counter, Channel::Reseller];
 /// The name that takes the place of a channel for imported orders.
 pub const IMPORT_CHANNEL: &str = "import";
 

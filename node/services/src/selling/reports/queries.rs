@@ -77,7 +77,7 @@ impl SeatStatusCounts {
 
     /// Returns the share of the capacity that is sold, in thousandths.
     #[must_use]
-    pub fn sold_permille(&self) -> u32 {
+    pub(crate) fn sold_permille(&self) -> u32 {
         if self.capacity == 0 {
             return 0;
         }

@@ -36,7 +36,7 @@ pub enum RevenueScope {
 
 /// The cache of revenue totals.
 #[derive(Default)]
-pub struct RevenueCache(Mutex<HashMap<RevenueScope, CacheEntry>>);
+pub(crate) struct RevenueCache(Mutex<HashMap<RevenueScope, CacheEntry>>);
 
 struct CacheEntry {
     told: watch::Receiver<Option<Arc<RevenueTotals>>>,
@@ -47,7 +47,7 @@ struct CacheEntry {
 impl RevenueCache {
     /// Returns the total computed within `wait`, or else the previous total. Returns `None` if there is
     /// neither.
-    pub async fn get(
+    pub(crate) async fn get(
         &self,
         of: RevenueScope,
         wait: Duration,

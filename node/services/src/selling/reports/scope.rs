@@ -56,7 +56,7 @@ impl OrganizerScope {
 
     /// Returns the [`performances`](Self::performances) in scope that the caller's venue limit allows.
     #[must_use]
-    pub fn performances_for(
+    pub(crate) fn performances_for(
         self,
         grant: &Grant,
         catalog: &CatalogIndex,

@@ -57,7 +57,7 @@ impl SalesService {
 
     /// Returns a page of the orders that match `text`, and none for a blank text. `seller` restricts the search to one
     /// organizer's events.
-    pub async fn search_orders_from(
+    pub(crate) async fn search_orders_from(
         &self,
         text: &str,
         seller: Option<AccountId>,

@@ -275,7 +275,7 @@ async fn buy_within_quotas(
 /// # Errors
 /// `free-seat-limit` or `message-quota` if the hold is free and a quota is used up. Also fails if the ledger
 /// rejects the order.
-pub async fn place_order_within_quotas(
+pub(crate) async fn place_order_within_quotas(
     node: &dyn NodeServices,
     network: Option<ClientNetwork>,
     key: Option<RequestKey>,

@@ -111,7 +111,7 @@ pub async fn erase_guest_and_attendee(
 ///
 /// # Errors
 /// `unknown-order` or `forbidden`.
-pub fn authorize_booking_erasure(
+pub(crate) fn authorize_booking_erasure(
     node: &dyn NodeServices,
     id: OrderId,
     caller: &CallerCredentials,

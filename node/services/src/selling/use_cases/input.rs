@@ -39,7 +39,7 @@ impl Contact {
     ///
     /// # Errors
     /// `invalid` with a pointer to the field.
-    pub async fn into_caller(self, context: &RequestContext) -> Result<Buyer, Problem> {
+    pub(crate) async fn into_caller(self, context: &RequestContext) -> Result<Buyer, Problem> {
         let account = context.account_id();
         // A form cannot tell an empty field from a missing one.
         let has_email = self.email.as_deref().is_some_and(|email| !(self.is_from_page && email.is_empty()));

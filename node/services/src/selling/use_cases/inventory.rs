@@ -63,7 +63,7 @@ pub async fn kill_seats(
 }
 
 /// The part of [`kill_seats`] that follows the authorization.
-pub async fn submit_kill(
+pub(crate) async fn submit_kill(
     node: &dyn NodeServices,
     key: Option<RequestKey>,
     performance: PerformanceId,

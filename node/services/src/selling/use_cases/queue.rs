@@ -62,7 +62,7 @@ pub async fn enter_queue(
 /// # Errors
 /// `waiting-room` if the caller must wait, or `overloaded` at a feature level without waiting rooms.
 /// A retry whose idempotency key already has a response passes. While that is unknown, the error is a transient one.
-pub async fn admit_hold(
+pub(crate) async fn admit_hold(
     context: &RequestContext,
     pass: Option<&str>,
     performance: PerformanceId,

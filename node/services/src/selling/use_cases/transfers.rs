@@ -115,7 +115,7 @@ pub async fn accept_transfer(
 }
 
 /// The part of [`accept_transfer`] that follows the validation.
-pub async fn complete_transfer_from(
+pub(crate) async fn complete_transfer_from(
     node: &dyn NodeServices,
     network: Option<ClientNetwork>,
     id: TicketId,
@@ -146,7 +146,7 @@ pub async fn complete_transfer_from(
 ///
 /// # Errors
 /// `unknown-ticket` or `forbidden`.
-pub fn authorize_transfer(
+pub(crate) fn authorize_transfer(
     node: &dyn NodeServices,
     id: TicketId,
     credentials: &CallerCredentials,

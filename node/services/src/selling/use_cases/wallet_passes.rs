@@ -53,7 +53,7 @@ pub async fn save_google_pass(node: &dyn NodeServices, request: PassRequest<'_>)
 /// # Errors
 /// `wallet-not-offered` and `wallet-failed`.
 #[compile_once]
-pub async fn upload_google_pass(
+pub(crate) async fn upload_google_pass(
     node: &dyn NodeServices,
     performance: PerformanceId,
     id: PassId,

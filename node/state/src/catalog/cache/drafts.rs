@@ -120,7 +120,7 @@ impl CatalogIndex {
 
     /// Iterates over the performances that became public at or after `from_ms`, by being created or through
     /// their own or their event's publication.
-    pub fn announced_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
+    pub(crate) fn announced_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
         let published = self.events_by_announcement(None, from_ms);
         let drafted = published.flat_map(|event| self.showtimes(event.id, 0));
         let opened = self.going_on_sale(from_ms, u64::MAX).filter(move |performance| {

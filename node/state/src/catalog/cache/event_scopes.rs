@@ -132,7 +132,7 @@ impl CatalogIndex {
 
     /// Iterates over the listed events in creation order, except those whose performances are all over. An event stays
     /// for up to two days after its last start.
-    pub fn current_listed_events(&self, now_ms: u64) -> impl Iterator<Item = &Arc<Event>> {
+    pub(crate) fn current_listed_events(&self, now_ms: u64) -> impl Iterator<Item = &Arc<Event>> {
         self.current_listed_events_of(None, now_ms)
     }
 

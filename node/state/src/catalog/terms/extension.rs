@@ -80,7 +80,7 @@ impl RecordExtension {
     /// Returns the extension after an update that states values instead of overrides: each field that the update
     /// changes becomes an override. `limits` applies to the tiers and add-ons that the offer replaces.
     #[must_use]
-    pub fn after_update(
+    pub(crate) fn after_update(
         &self,
         performance: &Performance,
         hall: &Hall,

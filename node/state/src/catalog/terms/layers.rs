@@ -19,11 +19,11 @@ use crate::catalog::rules::validate_rules;
 use crate::catalog::validation::{FieldFaults, validate_concessions, validate_prices, validate_refund_share};
 
 /// The maximum number of price lists per organization.
-pub const PRICE_LISTS_MAX: usize = 200;
+pub(crate) const PRICE_LISTS_MAX: usize = 200;
 /// The maximum stored size of one layer.
-pub const LAYER_BYTES_MAX: u64 = 32 << 10;
+pub(crate) const LAYER_BYTES_MAX: u64 = 32 << 10;
 /// The maximum stored size of an organization's own terms, venue terms and price lists together.
-pub const ORGANIZATION_TERMS_BYTES_MAX: u64 = 256 << 10;
+pub(crate) const ORGANIZATION_TERMS_BYTES_MAX: u64 = 256 << 10;
 const DAY_MINUTES: u16 = 24 * 60;
 const PROGRAM_DAY_START_MINUTE: u16 = program_day::START_HOUR as u16 * 60;
 

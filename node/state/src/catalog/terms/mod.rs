@@ -25,10 +25,8 @@ mod ticket_policy;
 pub use abroad::country_currency;
 pub use extension::{Inheritance, RecordExtension};
 pub use field::TermsField;
-pub use layers::{
-    LAYER_BYTES_MAX, ListChoice, ListConditions, ORGANIZATION_TERMS_BYTES_MAX, PRICE_LISTS_MAX, TermsLayer,
-    TermsRefusal, TermsScope, check_layer_change,
-};
+pub use layers::{ListChoice, ListConditions, TermsLayer, TermsRefusal, TermsScope, check_layer_change};
+pub(crate) use layers::{LAYER_BYTES_MAX, ORGANIZATION_TERMS_BYTES_MAX, PRICE_LISTS_MAX};
 pub use partial::{PartialTerms, TermsPrice};
 pub use request::TermsRequest;
 pub use resolved::{ResolvedTerms, TermsSource};

@@ -125,7 +125,7 @@ impl PartialTerms {
 
     /// Returns everything that an offer states.
     #[must_use]
-    pub fn from_offer(offer: &PerformanceOffer) -> Self {
+    pub(crate) fn from_offer(offer: &PerformanceOffer) -> Self {
         let price = |price: &OfferedPrice| {
             TermsPrice::new(Some(&price.category), Some(&price.concession), Some(price.amount))
         };

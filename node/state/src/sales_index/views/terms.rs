@@ -57,7 +57,7 @@ impl Person {
 
     /// Returns the people by whom staff find an order.
     #[must_use]
-    pub fn all_of(order: &Order) -> Vec<Self> {
+    pub(crate) fn all_of(order: &Order) -> Vec<Self> {
         let mut people = Vec::new();
         for person in contacts(order).map(|(name, email)| Self::new(name, email)) {
             if !people.contains(&person) {

@@ -462,7 +462,7 @@ impl SeatWatch {
     ///
     /// # Errors
     /// If `build` fails.
-    pub async fn initial_snapshot<E>(
+    pub(crate) async fn initial_snapshot<E>(
         &mut self,
         build: impl AsyncFnOnce() -> Result<Option<Availability>, E>,
     ) -> Result<Option<Arc<SeatSnapshot>>, E> {
