@@ -25,8 +25,8 @@ use marquee_http::web::group_servers::{GroupServer, GroupServers};
 use marquee_replication::StoreError;
 use tokio::task::JoinHandle;
 
-pub use self::admin::{backup_source, confirm_clock};
 pub(crate) use self::admin::ClockCorrection;
+pub use self::admin::{backup_source, confirm_clock};
 pub use self::errors::{OpenError, ServeError};
 pub(crate) use self::open::system_clock;
 pub(crate) use self::providers::{

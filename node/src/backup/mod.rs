@@ -36,9 +36,11 @@ mod selection;
 mod temporary;
 mod verify;
 
-use marquee_state::backup::encryption;
 pub use marquee_state::backup::BackupRecord;
-pub(crate) use marquee_state::backup::{BackupCoverage, BackupPreamble, BackupSummary, FORMAT_VERSION, GroupAudit, GroupAudits};
+use marquee_state::backup::encryption;
+pub(crate) use marquee_state::backup::{
+    BackupCoverage, BackupPreamble, BackupSummary, FORMAT_VERSION, GroupAudit, GroupAudits,
+};
 
 pub(crate) use self::archive::ArchiveError;
 pub(crate) use self::archive::{
@@ -46,11 +48,11 @@ pub(crate) use self::archive::{
 };
 pub use self::confirmation::confirm_restore;
 pub(crate) use self::confirmation::is_restore_unconfirmed;
-pub use self::copy::start_backup;
 pub(crate) use self::copy::BackupSource;
+pub use self::copy::start_backup;
 pub(crate) use self::decisions::{DecisionList, DecisionReport, RestoredPositions, WithDecisions};
-pub use self::folder::{BackupWriter, FolderError, KeyFile, read_records};
 pub(crate) use self::folder::{BackupManifest, StaleCopy, read_manifest};
+pub use self::folder::{BackupWriter, FolderError, KeyFile, read_records};
 pub(crate) use self::group_copy::serve_group_copies;
 pub(crate) use self::loading::BackupFolders;
 pub(crate) use self::offline::OfflineCluster;

@@ -209,9 +209,8 @@ impl DiscardedReport {
         self.unreachable_groups.clear();
         let mut next = Some(String::new());
         while let Some(query) = next {
-            // An older node lacks the route.
             let page: DiscardedChangesBody =
-                client.get_optional(&format!("/v1/payments/discarded{query}")).await?.unwrap_or_default();
+                client.request_json("GET", &format!("/v1/payments/discarded{query}"), None).await?;
             self.open.extend(page.items.into_iter().map(|change| ListedChange { change, resolution: None }));
             self.unreachable_groups.extend(page.unreachable_groups);
             next = page.next_cursor.map(|cursor| format!("?cursor={cursor}"));

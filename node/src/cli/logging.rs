@@ -13,7 +13,6 @@ use tracing_subscriber::fmt::{FmtContext, FormatEvent};
 use tracing_subscriber::{EnvFilter, Registry};
 
 use super::CliError;
-use super::log_targets::with_current_paths;
 
 /// `openraft` logs every sync and every missed heartbeat. `tantivy` warns when it discards a merge because a commit
 /// has removed one of its segments, which loses nothing.
@@ -23,7 +22,7 @@ const QUIET_LIBRARIES: &str = "openraft=off,tantivy::indexer::segment_manager=of
 pub(super) fn start(logging: &Logging) -> Result<(), CliError> {
     let filter = std::env::var("MARQUEE_LOG").unwrap_or_else(|_unset| logging.filter.clone());
     // The operator's filter comes later and takes precedence.
-    let filter = EnvFilter::try_new(format!("{QUIET_LIBRARIES},{}", with_current_paths(&filter)))
+    let filter = EnvFilter::try_new(format!("{QUIET_LIBRARIES},{filter}"))
         .map_err(|error| CliError::usage(format!("invalid logging.filter {filter:?}: {error}")))?;
     let lines = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr);
     // Disable colors for files and journals.

@@ -98,11 +98,7 @@ async fn submit(
     payment: &LostPaymentBody,
     action: &str,
 ) -> Result<PaymentRecoveryBody, CliError> {
-    let mut form = json!({"intent": payment.intent, "action": action});
-    // Older nodes reject the field.
-    if let Some(account) = &payment.account {
-        form["account"] = json!(account);
-    }
+    let form = json!({"intent": payment.intent, "action": action, "account": payment.account});
     client.request_json("POST", "/v1/payments/recovery", Some(&form)).await
 }
 

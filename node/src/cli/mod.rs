@@ -29,7 +29,6 @@ mod import;
 mod keys;
 mod languages;
 mod ledger;
-mod log_targets;
 mod logging;
 mod lost_payments;
 mod mail;

@@ -32,7 +32,7 @@ mod zone;
 pub(crate) use geoip::GeoIpDatabase;
 pub(crate) use geoip_worker::run_geoip_worker;
 pub use message::{DnsTransport, reply};
-pub use server::Responder;
 pub(crate) use server::BindError;
+pub use server::Responder;
 pub use zone::Zone;
 pub(crate) use zone::ZoneError;

@@ -70,8 +70,7 @@ function ticketTypes(parent) {
 
 /** @param {HTMLFormElement} form */
 function question(form) {
-  // Without `preview`, a node of an earlier release would save a price list.
-  const body = new URLSearchParams({ table: "yes", preview: "yes" });
+  const body = new URLSearchParams({ table: "yes" });
   new FormData(form).forEach((value, name) => body.append(name, String(value)));
   return body;
 }

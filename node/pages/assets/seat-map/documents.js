@@ -100,8 +100,8 @@ function listen(source, hall, onState, stop) {
   source.addEventListener("open", () => onState("live"));
   source.addEventListener("snapshot", (event) => {
     const status = JSON.parse(event.data);
-    // A node of an earlier release ignores `packed` and sends letters.
-    const { seq, seats = unpack(status).map((code) => WORDS[code][0]), areas } = status;
+    const { seq, areas } = status;
+    const seats = unpack(status).map((code) => WORDS[code][0]);
     // A snapshot older than what was loaded cannot tell anything.
     if (seq < hall.seq) return;
     hall.change(seq, Array.from(seats, (letter, seat) => [seat, letter]), (areas ?? []).map((free, index) => [index, free]));

@@ -111,7 +111,7 @@ async function followStatus() {
 /**
  * Shows the room's status, and returns the texts to announce.
  * @param {{state: string, message: string, opens_at: string | null, seed: string | null, waiting: number, available_seats: number,
- *   tickets?: Tickets}} status A node of an older release omits `tickets`.
+ *   tickets: Tickets}} status
  * @returns {(string | null)[]}
  */
 function showStatus(status) {
@@ -128,8 +128,8 @@ function showStatus(status) {
   }
   if (show("room-message", status.message) && status.message) changes.push(part("room-message").parentElement?.textContent ?? "");
   show("room-waiting", numbers.format(Math.max(status.waiting, token ? 1 : 0)));
-  show("room-available", numbers.format(status.tickets?.left ?? status.available_seats));
-  if (status.tickets) changes.push(...showTickets(status.tickets, status.available_seats));
+  show("room-available", numbers.format(status.tickets.left));
+  changes.push(...showTickets(status.tickets, status.available_seats));
   if (status.opens_at) opensAtMs = Date.parse(status.opens_at);
   if (status.seed && !part("room-draw").hidden) {
     part("room-draw").hidden = true;

@@ -347,22 +347,15 @@ impl OperatorClient {
         deadline.run(Box::pin(exchange), || (0, format!("no response from {}", self.node))).await?
     }
 
-    async fn exchange(&self, request: Request<Full<Bytes>>) -> Result<Response<Incoming>, CliError> {
+    async fn exchange(&self, mut request: Request<Full<Bytes>>) -> Result<Response<Incoming>, CliError> {
         if let Some(data_dir) = &self.local {
-            let mut local = request.clone();
-            *local.uri_mut() = request.uri().path_and_query().cloned().map(Uri::from).unwrap_or_default();
-            let response = control::exchange(data_dir, local).await?.ok_or_else(|| {
+            *request.uri_mut() = request.uri().path_and_query().cloned().map(Uri::from).unwrap_or_default();
+            return control::exchange(data_dir, request).await?.ok_or_else(|| {
                 CliError::new(format!(
                     "no node is running on {}; start it, or specify another node with --node",
                     data_dir.display()
                 ))
-            })?;
-            // An earlier version serves no API on the socket, and responds with an empty 404.
-            if response.status() != StatusCode::NOT_FOUND
-                || response.headers().contains_key(header::CONTENT_TYPE)
-            {
-                return Ok(response);
-            }
+            });
         }
         self.http.request(request).await.map_err(|error| self.unreachable_error(&format_error_chain(&error)))
     }

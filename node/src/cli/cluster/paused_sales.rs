@@ -30,9 +30,9 @@ pub(super) async fn reopen(
     Ok(if is_everywhere { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Lists the paused venues. The list is empty if the node is too old to have one.
+/// Lists the paused venues.
 pub(in crate::cli) async fn fetch_pauses(client: &mut OperatorClient) -> Result<SalesPausesBody, CliError> {
-    Ok(client.get_optional("/v1/cluster/sales/pauses").await?.unwrap_or_default())
+    client.request_json("GET", "/v1/cluster/sales/pauses", None).await
 }
 
 pub(in crate::cli) fn format_pauses(pauses: &SalesPausesBody) -> String {

@@ -89,7 +89,7 @@ fn format_findings(cluster: &ClusterStatus) -> String {
     text
 }
 
-/// Formats a finding with its details and action below it. A node of an earlier version reports neither.
+/// Formats a finding with its details and action below it.
 pub(super) fn format_finding(finding: &HealthFinding) -> String {
     let mut details = finding.severity.clone();
     if let Some(venue) = finding.venue {
@@ -101,7 +101,7 @@ pub(super) fn format_finding(finding: &HealthFinding) -> String {
         details.push_str(&format!(", since {since}"));
     }
     let mut text = format!("  {:<17} {}\n", finding.code, finding.words);
-    for line in [&details, &finding.action].into_iter().filter(|line| !line.is_empty()) {
+    for line in [&details, &finding.action] {
         text.push_str(&format!("{:20}{line}\n", ""));
     }
     text

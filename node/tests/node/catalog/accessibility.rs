@@ -84,7 +84,8 @@ async fn new_performances_do_not_inherit_accessibility_features() {
     let start = field_value(&page, "starts_at");
     let base = [
         ("currency", "USD"),
-        ("concessions", "adult, child"),
+        ("concessions[]", "Adult"),
+        ("concessions[]", "Child"),
         ("price-0-0", "45"),
         ("version", version.as_str()),
         ("seat_map_version", &map),

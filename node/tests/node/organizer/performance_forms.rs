@@ -18,7 +18,8 @@ fn performance_fields(starts_at: &str) -> Vec<(&str, &str)> {
         ("on_sale_from", ""),
         ("on_sale_until", ""),
         ("currency", "USD"),
-        ("concessions", "adult, child"),
+        ("concessions[]", "Adult"),
+        ("concessions[]", "Child"),
         ("price-0-0", "45.50"),
         ("price-0-1", "20"),
         ("price-1-0", "15"),
@@ -82,7 +83,7 @@ async fn performance_form_validates_amounts_and_times_per_field() {
         (vec![("on_sale_from", "2099-05-02T10:00")], "on_sale_until"),
         (vec![("on_sale_until", "2099-05-09T10:00")], "on_sale_until"),
         (vec![("price-0-0", ""), ("price-0-1", ""), ("price-1-0", "")], "prices"),
-        (vec![("concessions", "adult, student")], "prices"),
+        (vec![("concessions[]", "Adult"), ("concessions[]", "Student")], "prices"),
     ] {
         let refused = browser.submit(&form, &path, &override_fields(&base, &instead)).await;
         assert_eq!(refused.status, 422, "{instead:?}: {}", body_text(&refused));
@@ -99,7 +100,15 @@ async fn performance_form_validates_amounts_and_times_per_field() {
     assert_eq!(dates["items"].as_array().unwrap().len(), 2, "invalid forms save nothing");
 
     // Adding a concession adds a column to the price table and keeps the input.
-    let three = override_fields(&base, &[("concessions", "adult, senior, child"), ("table", "yes")]);
+    let three = override_fields(
+        &base,
+        &[
+            ("concessions[]", "Adult"),
+            ("concessions[]", "Senior"),
+            ("concessions[]", "Child"),
+            ("table", "yes"),
+        ],
+    );
     let table = browser.submit(&form, &path, &three).await;
     assert_page(&table, 200, "New performance");
     assert!(body_text(&table).contains("name=\"price-0-0\" value=\"45.50\""));

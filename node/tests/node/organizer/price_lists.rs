@@ -31,14 +31,10 @@ async fn edit_and_confirm(browser: &mut Browser<'_>, path: &str, entered: &[(&st
 
 /// Creates a list with a price of $10 and attaches the performance. Returns the list's id.
 async fn attach_to_new_list(fixture: &SalesFixture, browser: &mut Browser<'_>) -> String {
-    let entered = [
-        ("name", "Standard"),
-        ("automatic", "true"),
-        ("price-0", "10"),
-        ("type-1", "Child"),
-        ("price-1", "6"),
-    ];
-    expect_redirect(&edit(browser, NEW_LIST, &entered).await);
+    let types = [("concessions[]", "Adult"), ("concessions[]", "Child")];
+    let table = edit(browser, NEW_LIST, &[types[0], types[1], ("table", "yes")]).await;
+    let entered = [("name", "Standard"), ("automatic", "true"), ("price-0", "10"), ("price-1", "6")];
+    expect_redirect(&submit(browser, &table, NEW_LIST, &entered).await);
     edit_and_confirm(browser, &rules_path(fixture), &[("reset", "true")]).await;
     between(body_text(&browser.get(LISTS).await), "new?copy=", "\"").unwrap().to_owned()
 }

@@ -190,7 +190,7 @@ async fn the_form_previews_a_line_per_day_and_can_change_only_the_window() {
         ("hall", hall.as_str()),
         ("grid", &grid),
         ("currency", "USD"),
-        ("concessions", "adult"),
+        ("concessions[]", "Adult"),
         ("price-0-0", "10"),
         ("price-1-0", "10"),
         ("from", "2099-03-01"),

@@ -202,8 +202,7 @@ fn owners_are_not_compared_with_callers() {
             );
         }
     }
-    // `may_manage_offices` is a released function that no route uses.
-    assert_eq!(found, [std::path::PathBuf::from("services/src/office/staff.rs")]);
+    assert_eq!(found, [] as [std::path::PathBuf; 0]);
 }
 
 #[tokio::test]

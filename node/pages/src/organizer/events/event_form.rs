@@ -85,8 +85,10 @@ pub(in crate::organizer) async fn create_event(
     let note = parse_note(&mut form_state);
     let policy = parse_policy(&mut form_state);
     if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
-        let result =
-            organizer.writer.create_event_with_policy(posted.idempotency_key(), action, note, policy).await;
+        let result = organizer
+            .writer
+            .create_event_with_policy(posted.idempotency_key(), action, Some(note), Some(policy))
+            .await;
         if let Some(id) = form_state.record_result(result, field_for_pointer)? {
             return Ok(redirect_to(&format!("/organizer/events/{id}")));
         }
@@ -141,8 +143,8 @@ pub(in crate::organizer) async fn update_event(
         version,
         facts,
     });
-    let notes = parse_note(&mut form_state).into_iter().collect();
-    let policies = parse_policy(&mut form_state).into_iter().collect();
+    let notes = vec![parse_note(&mut form_state)];
+    let policies = vec![parse_policy(&mut form_state)];
     if let Some(action) = action.filter(|_action| form_state.faulty.is_empty()) {
         let result = organizer.writer.write_events(posted.idempotency_key(), action, notes, policies).await;
         if form_state.record_result(result, field_for_pointer)?.is_some() {
@@ -313,13 +315,12 @@ fn field_for_pointer(pointer: &str) -> String {
     first_pointer_segment(pointer.trim_start_matches("events/0/").trim_start_matches("ticket_policy/"))
 }
 
-/// Returns `None` for a form without the field, such as one that an older node has served.
-fn parse_note(form_state: &mut FormState) -> Option<String> {
-    let submitted = form_state.fields.get_all(NOTE_FIELD).into_iter().next()?;
+fn parse_note(form_state: &mut FormState) -> String {
+    let submitted = form_state.fields.get(NOTE_FIELD);
     let mut faults = FieldFaults::default();
     let note = faults.check_visitor_note(&submitted);
     form_state.faulty.add_faults(faults, field_for_pointer);
-    Some(note)
+    note
 }
 
 pub(in crate::organizer) fn parse_event_form(

@@ -330,8 +330,7 @@ impl LayerForm {
             layer.terms.retain(&|field| !is_prefilled(field));
             layer.terms.overlay(&stored);
         }
-        // A form without `grid` is from an earlier release, in which an event's prices and a list are combined.
-        if matches!(self.scope, TermsScope::Event(_)) && state.fields.contains("grid") {
+        if matches!(self.scope, TermsScope::Event(_)) {
             self.choose_own_prices_or_lists(&mut layer);
         }
         layer.validate(self.scope, &mut faults);

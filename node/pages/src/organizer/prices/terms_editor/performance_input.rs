@@ -1,8 +1,7 @@
 //! Reads the editor's fields in the performance, series and standing event forms, where the hall and start can change.
 //!
 //! A text field holds only an override: an empty one is inherited, and shows that value as its placeholder. The
-//! ticket types and the "Needs a code" checkboxes cannot be empty, so hidden fields record what they inherited. A form
-//! of an older release lacks those fields, and its empty price means that the ticket is not sold.
+//! ticket types and the "Needs a code" checkboxes cannot be empty, so hidden fields record what they inherited.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +18,7 @@ use marquee_state::catalog::terms::country_currency;
 use marquee_state::catalog::validation::FieldFaults;
 
 use super::policies;
-use super::table::{NOT_SOLD, NameScheme, PriceTable, join_keys, name_by_position, price_text, split_keys};
+use super::table::{NameScheme, PriceTable, join_keys, name_by_position, price_text, split_keys};
 use super::{FieldNames, TermsEditor};
 use crate::organizer::access::OrganizerContext;
 use crate::organizer::forms::form::{FieldErrors, FormValues, first_pointer_segment};
@@ -290,9 +289,6 @@ fn read_columns(
 ) -> Vec<String> {
     let before = fields.get("grid");
     let displayed = split_keys(before.split_once('/').unwrap_or_default().1);
-    if fields.contains("concessions") {
-        fields.map_values("concessions", |text| text.replace(['，', '、'], ","));
-    }
     let keys = editor.entered_types(fields, &displayed);
     let is_edited = !keys.is_empty() && join_keys(&keys) != fields.get(INHERITED_TYPES);
     let columns = if is_edited { keys } else { editor.inherited.terms.concession_keys().to_vec() };
@@ -304,23 +300,13 @@ fn read_columns(
         fields.iter().filter(|(name, text)| name.starts_with("price-") && !text.trim().is_empty()).count()
     };
     let entered = count_prices(fields);
-    let is_older_form = !fields.contains(INHERITED_TYPES);
     let table = editor.table(&editor.categories, &columns);
-    let positions = table.move_columns(fields, &displayed, is_edited && !is_older_form);
+    let positions = table.move_columns(fields, &displayed, is_edited);
     // A renamed ticket type keeps its price, so it must not become public.
     let restricted = fields.get_all("needs_code");
     for (key, old) in columns.iter().zip(&positions) {
         if old.and_then(|old| displayed.get(old)).is_some_and(|old| restricted.contains(old)) {
             fields.push("needs_code", key.as_str());
-        }
-    }
-    if is_older_form && is_same_hall {
-        for column in (0..columns.len()).filter(|column| positions[*column].is_some()) {
-            for name in (0..editor.categories.len()).map(|row| name_by_position(row, column)) {
-                if !fields.contains(&name) {
-                    fields.push(name, NOT_SOLD);
-                }
-            }
         }
     }
     let grid = price_grid_id(request, &columns);
@@ -338,14 +324,13 @@ fn refresh_ticket_types(
     inherited: &PartialTerms,
 ) -> BTreeMap<String, bool> {
     let (checked, displayed) = (fields.get_all("needs_code"), split_keys(&fields.get(INHERITED_CODES)));
-    let is_older_form = !fields.contains(INHERITED_TYPES);
     fields.remove_matching(|name| ["needs_code", INHERITED_TYPES, INHERITED_CODES].contains(&name));
     let (mut changed, mut hidden) = (BTreeMap::new(), Vec::new());
     for (column, key) in columns.iter().enumerate() {
         // The default ticket type is always public.
         let is_checked = column > 0 && checked.contains(key);
         let is_hidden = inherited.is_hidden(key);
-        let was_checked = if is_older_form || column == 0 { is_hidden } else { displayed.contains(key) };
+        let was_checked = if column == 0 { is_hidden } else { displayed.contains(key) };
         if is_checked != was_checked {
             changed.insert(key.clone(), is_checked);
         }

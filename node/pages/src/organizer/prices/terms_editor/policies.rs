@@ -153,13 +153,9 @@ impl TermsEditor {
         errors: &mut FieldErrors,
     ) -> PartialTerms {
         let (mut edited, mut unchanged) = (FormValues::default(), Vec::new());
-        let allows_exchange = self.resolved.terms.sales_rules(None).allows_exchange;
         for ((field, name, ..), stored) in POLICIES.into_iter().zip(field_values(&self.own)) {
             if fields.contains(name) && fields.get(name) != stored {
                 edited.push(name, fields.get(name));
-            } else if !fields.contains(name) && field == TermsField::AllowsExchange && allows_exchange {
-                // Older clients submit this field as a checkbox.
-                edited.push(name, "no");
             } else {
                 unchanged.push(field);
             }

@@ -107,13 +107,7 @@ impl TermsEditor {
         let known = [displayed.to_vec(), self.ticket_types()].concat();
         let mut keys = Vec::new();
         for typed in fields.get_list("concessions").into_iter().take(CONCESSIONS_MAX + 1) {
-            // Forms of earlier releases state their labels, or submit keys in a single field.
-            let key = match COMMON_TYPES.into_iter().find(|key| fields.get(&format!("label-{key}")) == typed)
-            {
-                Some(key) => key.to_owned(),
-                None if fields.contains("concessions") => typed,
-                None => self.ticket_key(&known, typed),
-            };
+            let key = self.ticket_key(&known, typed);
             if !keys.contains(&key) {
                 keys.push(key);
             }
@@ -136,10 +130,6 @@ impl TermsEditor {
         fields.set_list("concessions", Vec::new());
         for (column, key) in keys.iter().enumerate() {
             fields.push(format!("type-{column}"), key.as_str());
-        }
-        // A client of an earlier release adds a column through `type-N`, and its prices must stay.
-        if keys == displayed {
-            return;
         }
         let positions = self.table(&self.rows(), &keys).move_columns(fields, &displayed, true);
         let restricted = fields.get_all("needs_code");
