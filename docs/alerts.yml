@@ -4,7 +4,7 @@ groups:
   - name: marquee
     rules:
       - alert: GroupWithoutHome
-        expr: max by (group) (marquee_group_has_home) == 0 unless on (group) marquee_box_office_closed
+        expr: max by (group) (marquee_group_has_leader) == 0 unless on (group) marquee_box_office_closed
         for: 1m
         annotations:
           summary: "Raft group {{ $labels.group }} has no leader; its venues and accounts are unavailable"
@@ -90,7 +90,7 @@ groups:
           summary: "{{ $labels.instance }} sees unusually many declined payments; somebody may be testing stolen cards"
           runbook: docs/runbook.md#cardtesting
       - alert: PaymentsWait
-        expr: marquee_group_task_oldest_seconds > 3600 and marquee_group_is_home == 1
+        expr: marquee_group_task_oldest_seconds > 3600 and marquee_group_is_leader == 1
         annotations:
           summary: "A payment, refund or other outbox task of {{ $labels.group }} has been pending for over an hour"
           runbook: docs/runbook.md#paymentswait
@@ -116,7 +116,7 @@ groups:
           summary: "{{ $labels.instance }} cannot send e-mail through any SMTP server"
           runbook: docs/runbook.md#emailfailing
       - alert: LettersWait
-        expr: min_over_time(marquee_group_letters_waiting[1h]) > 0 and marquee_group_is_home == 1
+        expr: min_over_time(marquee_group_emails_queued[1h]) > 0 and marquee_group_is_leader == 1
         annotations:
           summary: "The e-mail queue of {{ $labels.group }} has not been empty for an hour"
           runbook: docs/runbook.md#letterswait
@@ -209,13 +209,13 @@ groups:
           summary: "{{ $labels.instance }} is overloaded and rejects requests"
           runbook: docs/runbook.md#loadshedding
       - alert: Errors
-        expr: rate(marquee_answers_total{status="5xx"}[5m]) > 1
+        expr: rate(marquee_http_responses_total{status="5xx"}[5m]) > 1
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} returns more than one 5xx response per second"
           runbook: docs/runbook.md#errors
       - alert: Guessing
-        expr: rate(marquee_refusals_total{code="credentials-wrong"}[5m]) > 5
+        expr: rate(marquee_http_errors_total{code="credentials-wrong"}[5m]) > 5
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} sees more than five failed sign-ins per second"

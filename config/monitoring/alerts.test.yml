@@ -6,7 +6,7 @@ tests:
   - name: a short election is no outage
     interval: 1m
     input_series:
-      - { series: 'marquee_group_has_home', values: '1 0 1 1 0x5' }
+      - { series: 'marquee_group_has_leader', values: '1 0 1 1 0x5' }
     promql_expr_test:
       - { eval_time: 2m, expr: &firing 'group by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [] }
       - { eval_time: 6m, expr: *firing, exp_samples: [{ labels: '{alertname="GroupWithoutHome"}', value: 1 }] }
@@ -201,7 +201,7 @@ tests:
   - name: an outbox task is stuck
     interval: 1m
     input_series:
-      - { series: 'marquee_group_is_home', values: '1x90' }
+      - { series: 'marquee_group_is_leader', values: '1x90' }
       - { series: 'marquee_group_task_oldest_seconds', values: '60 4000' }
     promql_expr_test:
       - { eval_time: 0m, expr: *firing, exp_samples: [] }
@@ -236,8 +236,8 @@ tests:
   - name: the e-mail queue never empties
     interval: 1m
     input_series:
-      - { series: 'marquee_group_is_home', values: '1x90' }
-      - { series: 'marquee_group_letters_waiting', values: '0 1x70' }
+      - { series: 'marquee_group_is_leader', values: '1x90' }
+      - { series: 'marquee_group_emails_queued', values: '0 1x70' }
     promql_expr_test:
       - { eval_time: 30m, expr: *firing, exp_samples: [] }
       - { eval_time: 65m, expr: *firing, exp_samples: [{ labels: '{alertname="LettersWait"}', value: 1 }] }
@@ -284,7 +284,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'marquee_peer_alive{node="n4"}', values: '1 0x15' }
-      - { series: 'marquee_group_has_home{group="g4"}', values: '1 0x15' }
+      - { series: 'marquee_group_has_leader{group="g4"}', values: '1 0x15' }
       - { series: 'marquee_box_office_closed{node="n4",group="g4"}', values: '1x16' }
     promql_expr_test:
       - { eval_time: 12m, expr: *firing, exp_samples: [] }
@@ -373,7 +373,7 @@ tests:
   - name: server errors persist
     interval: 1m
     input_series:
-      - { series: 'marquee_answers_total{status="5xx"}', values: '0+10x9 300+200x15' }
+      - { series: 'marquee_http_responses_total{status="5xx"}', values: '0+10x9 300+200x15' }
     promql_expr_test:
       - { eval_time: 9m, expr: *firing, exp_samples: [] }
       - { eval_time: 20m, expr: *firing, exp_samples: [{ labels: '{alertname="Errors"}', value: 1 }] }
@@ -381,7 +381,7 @@ tests:
   - name: passwords are being guessed
     interval: 1m
     input_series:
-      - { series: 'marquee_refusals_total{code="credentials-wrong"}', values: '0+10x9 700+600x15' }
+      - { series: 'marquee_http_errors_total{code="credentials-wrong"}', values: '0+10x9 700+600x15' }
     promql_expr_test:
       - { eval_time: 9m, expr: *firing, exp_samples: [] }
       - { eval_time: 20m, expr: *firing, exp_samples: [{ labels: '{alertname="Guessing"}', value: 1 }] }

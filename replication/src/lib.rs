@@ -76,9 +76,21 @@ pub mod testing;
 pub mod transport;
 pub mod trust;
 
-pub use self::group::{BackupHeader, BackupReader, ClockStatus, CommittedEntry, DivergedState, DivergenceStatus, Group, GroupError, GroupMetrics, GroupNetwork, GroupOptions, GroupRestoration, LeaderTransferError, LeaderView, LogContents, Members, MembershipChangeError, ObservedVote, OfflineEntry, ProposeError, Quorum, RecoveryPosition, Restoration, RestoreError, RestoredGroup, StrandedGroup, SurvivingNode, TableSet, Timeouts, VoterCount, applied_index, delete_group, groups_with_voter, stored_groups, timeouts_for_round_trip};
+pub use self::group::{
+    BackupHeader, BackupReader, ClockStatus, CommittedEntry, DivergedState, DivergenceStatus, Group,
+    GroupError, GroupMetrics, GroupNetwork, GroupOptions, GroupRestoration, LeaderTransferError, LeaderView,
+    LogContents, Members, MembershipChangeError, ObservedVote, OfflineEntry, ProposeError, Quorum,
+    RecoveryPosition, Restoration, RestoreError, RestoredGroup, StrandedGroup, SurvivingNode, TableSet,
+    Timeouts, VoterCount, applied_index, delete_group, groups_with_voter, stored_groups,
+    timeouts_for_round_trip,
+};
 pub(crate) use self::group::{GroupNetworkMetrics, LoggedEntry};
 pub use self::identity::{GroupId, Level, NodeId, NodeStart};
 pub use self::machine::{Digest, DigestLookup, EntryPosition, Machine, MachineError, TableVisitor};
-pub use self::store::{DatabaseFile, FileMismatch, InjectedBugs, Pause, PipelinePacer, PipelineStep, QuarantinedFile, SimulationOptions, StateInspection, StorageKey, Store, StoreError, StoreFailure, StoreOptions, WeakKeyError, check_storage_key, compact_store, encrypt_store, inspect_log, inspect_state, quarantine_corrupt_state, reencrypt_store};
 pub(crate) use self::store::{CompactedFile, CorruptionFlag, LogInspection, StoreMetrics};
+pub use self::store::{
+    DatabaseFile, FileMismatch, InjectedBugs, Pause, PipelinePacer, PipelineStep, QuarantinedFile,
+    SimulationOptions, StateInspection, StorageKey, Store, StoreError, StoreFailure, StoreOptions,
+    WeakKeyError, check_storage_key, compact_store, encrypt_store, inspect_log, inspect_state,
+    quarantine_corrupt_state, reencrypt_store,
+};

@@ -26,8 +26,8 @@ pub use self::amount::Amount;
 pub(crate) use self::amount::spread;
 pub use self::owed_refunds::{OwedRefund, granting_orders, owed_refunds};
 pub(crate) use self::payments::read_amount_due;
-pub use self::plan::{ChangeContext, EXCHANGE_REFUND_REASON, Plan, PurchaseChange, plan};
 pub(crate) use self::plan::PlannedRefund;
+pub use self::plan::{ChangeContext, EXCHANGE_REFUND_REASON, Plan, PurchaseChange, plan};
 pub(crate) use self::plan::{Draft, Effect, LineId, TicketIndex};
 pub use self::purchase::{Line, OrderAccount, Payment, Purchase};
 pub use self::refund_command::RefundCommand;
@@ -38,6 +38,8 @@ pub(crate) use self::state::{read_account, read_other_orders, read_purchase};
 pub use self::statement::{
     StatementCommand, StatementEntry, StatementItem, StatementItemKind, StatementRefusal,
 };
-pub use self::transaction::{Balances, Charge, ChargeKind, Initiator, Item, Movement, Seller, Tender, Transaction, TransactionCause};
 pub(crate) use self::transaction::OrderReference;
+pub use self::transaction::{
+    Balances, Charge, ChargeKind, Initiator, Item, Movement, Seller, Tender, Transaction, TransactionCause,
+};
 pub use self::view::{PurchaseView, RefundPreview};

@@ -255,7 +255,10 @@ impl Order {
     }
 
     /// Returns the lines that canceling the tickets at these indices would reverse.
-    pub(crate) fn lines_reversed_by<'o>(&'o self, tickets: &'o [usize]) -> impl Iterator<Item = &'o OrderLine> {
+    pub(crate) fn lines_reversed_by<'o>(
+        &'o self,
+        tickets: &'o [usize],
+    ) -> impl Iterator<Item = &'o OrderLine> {
         let is_last = self.is_ended_by(tickets);
         self.lines()
             .iter()

@@ -551,7 +551,10 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub(crate) fn save_peer_starts(&self, met: &BTreeMap<NodeId, NodeStart>) -> Result<(), MembershipFileError> {
+    pub(crate) fn save_peer_starts(
+        &self,
+        met: &BTreeMap<NodeId, NodeStart>,
+    ) -> Result<(), MembershipFileError> {
         self.kept.lock().met = met.iter().map(|(node, start)| (node.0, *start)).collect();
         self.save()
     }
@@ -636,7 +639,10 @@ impl ClusterMembership {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub(crate) fn save_round_trips(&self, took: &BTreeMap<NodeId, Duration>) -> Result<(), MembershipFileError> {
+    pub(crate) fn save_round_trips(
+        &self,
+        took: &BTreeMap<NodeId, Duration>,
+    ) -> Result<(), MembershipFileError> {
         let microseconds = |took: &Duration| u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         self.kept.lock().round_trips_us =
             took.iter().map(|(node, took)| (node.0, microseconds(took))).collect();

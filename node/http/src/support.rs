@@ -10,9 +10,9 @@ use marquee_cluster::reports::order_search::Keywords;
 use marquee_ledger::{ConversationId, OrderId};
 use marquee_services::support::identity::RequesterIdentity;
 use marquee_services::support::open_count::OpenCountCache;
-use marquee_services::support::use_cases::{self, Side};
 pub use marquee_services::support::use_cases::SupportRequest;
 pub(crate) use marquee_services::support::use_cases::validate_message;
+use marquee_services::support::use_cases::{self, Side};
 use marquee_services::{RequestContext, support as service};
 use marquee_state::support::{
     Author, Conversation, ConversationStatus as Standing, QueueCursor, SupportMessage,

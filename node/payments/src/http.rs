@@ -11,8 +11,8 @@ use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
-pub use marquee_outbound::{connector, format_error_chain};
 pub(crate) use marquee_outbound::connector_with_resolver;
+pub use marquee_outbound::{connector, format_error_chain};
 
 use super::{GatewayError, Secret, TraceHeaders};
 

@@ -56,13 +56,18 @@ pub use accounts::{
     WebhookDelivery,
 };
 pub use balance::{BalanceKind, BalancePage, BalanceTransaction};
-pub use gateway::{ChargeRequest, DatedEvent, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind, EventPage, FailureOutcome, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, IntentStatus, Money, PaymentForm, PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus};
 pub(crate) use gateway::DatedEventPage;
+pub use gateway::{
+    ChargeRequest, DatedEvent, Dispute, DisputeId, DisputeStatus, DomainStatus, EventId, EventKind,
+    EventPage, FailureOutcome, FormCspSources, GatewayError, GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD,
+    Intent, IntentId, IntentStatus, Money, PaymentForm, PaymentGateway, PaymentRecord, PollSubject,
+    PurchaseDetails, Refund, RefundId, RefundRequest, RefundStatus,
+};
 pub use guarded::{GuardOptions, GuardedGateway};
 pub use http::InvalidOptions;
+pub(crate) use marquee_outbound::InvalidWebhookSecret;
 use marquee_outbound::signature;
 pub use marquee_outbound::{Secret, StandardWebhook, WebhookError};
-pub(crate) use marquee_outbound::InvalidWebhookSecret;
 pub(crate) use marquee_retry::BreakerState;
 pub use relay::{RelayTransport, RelayedCall, RelayedGateway};
 pub use trace_headers::TraceHeaders;

@@ -74,7 +74,11 @@ impl GoogleWalletClient {
     ///
     /// # Errors
     /// Fails if Google rejects the request or does not respond.
-    pub(crate) async fn write_class(&self, occasion: &PassPerformance, now: Timestamp) -> Result<(), WalletError> {
+    pub(crate) async fn write_class(
+        &self,
+        occasion: &PassPerformance,
+        now: Timestamp,
+    ) -> Result<(), WalletError> {
         self.write_class_with_logo(occasion, None, now).await
     }
 

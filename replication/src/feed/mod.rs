@@ -79,7 +79,9 @@ use tokio_util::task::AbortOnDropHandle;
 
 pub use self::error::FeedStoreError;
 use self::inbox::FeedInbox;
-pub use self::object::{BODY_BYTES_MAX, EphemeralObject, FeedKey, FeedObject, FeedSink, FeedState, FeedVersion};
+pub use self::object::{
+    BODY_BYTES_MAX, EphemeralObject, FeedKey, FeedObject, FeedSink, FeedState, FeedVersion,
+};
 pub(crate) use self::object::{EPHEMERAL_BYTES_MAX, ID_BYTES_MAX};
 pub use self::store::{FeedStore, FeedStoreOptions};
 use self::task::FeedTask;

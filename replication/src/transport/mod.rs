@@ -36,8 +36,11 @@ pub use self::duplex::{DuplexStream, FrameReceiver, FrameSender};
 pub use self::error::TransportError;
 pub use self::kind::TrafficKind;
 pub use self::memory::{IDLE_TIMEOUT, LinkConditions, MemoryNetwork, MemoryTransport, NetworkConditions};
-pub use self::quic::{BanNotice, BindError, EdgeAdmission, EdgeConnection, EdgeStream, EdgeUplink, QuicOptions, QuicTransport, RejectionReason, send_join_request};
 pub(crate) use self::quic::QuicMetrics;
+pub use self::quic::{
+    BanNotice, BindError, EdgeAdmission, EdgeConnection, EdgeStream, EdgeUplink, QuicOptions, QuicTransport,
+    RejectionReason, send_join_request,
+};
 pub use self::restart_tracking::{PeerStarts, StartComparison};
 use crate::identity::NodeId;
 

@@ -23,8 +23,8 @@ pub use address::{Address, AddressResolutionError};
 pub use cities::CityName;
 pub use countries::Country;
 pub use postal_codes::PostalCode;
-pub use resolver::{PlaceResolver, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code};
 pub(crate) use resolver::PostalCodeCache;
+pub use resolver::{PlaceResolver, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code};
 pub use us::{City, UnknownZip, Zip, ZipLocation, all_zips, by_zip};
 pub(crate) use us::{NotAZip, by_city, nearest_zip, state_code, state_name};
 

@@ -202,7 +202,13 @@ impl Auditor {
 
     /// Records that the hold request with this `secret` asked for `places` tickets. `of_area` is true for
     /// standing tickets.
-    pub(crate) fn record_request(&self, secret: u128, performance: PerformanceId, places: u32, of_area: bool) {
+    pub(crate) fn record_request(
+        &self,
+        secret: u128,
+        performance: PerformanceId,
+        places: u32,
+        of_area: bool,
+    ) {
         let mut books = self.books.lock();
         *books.claims.entry(secret).or_default() += places;
         if of_area {
@@ -227,7 +233,12 @@ impl Auditor {
     /// A client that retries for a long time may learn of a hold that has since expired and whose seats were
     /// legitimately sold through a later hold. Hold ids are ordered by creation, so only sales from earlier
     /// holds count.
-    pub(crate) fn record_hold(&self, hold: HoldId, performance: PerformanceId, places: &[command::PricedSeat]) {
+    pub(crate) fn record_hold(
+        &self,
+        hold: HoldId,
+        performance: PerformanceId,
+        places: &[command::PricedSeat],
+    ) {
         let seats = seat_indexes(places);
         let taken: Vec<_> = {
             let mut books = self.books.lock();

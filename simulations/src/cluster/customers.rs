@@ -176,7 +176,10 @@ impl SimClient {
     }
 
     /// Sends a ledger command with a new idempotency key and retries until it gets a response.
-    pub(crate) async fn send_command(&mut self, command: Command) -> Option<(Request, Result<Outcome, Refusal>)> {
+    pub(crate) async fn send_command(
+        &mut self,
+        command: Command,
+    ) -> Option<(Request, Result<Outcome, Refusal>)> {
         let id = self.dice.next_u128();
         let request = Request { key: Some(RequestKey { id, body: id }), command };
         let result = self.send_ledger_request(request.clone()).await?;
@@ -232,7 +235,12 @@ pub(crate) struct Customer {
 impl Customer {
     /// Creates a customer for the given performances.
     #[must_use]
-    pub(crate) fn new(name: String, public: ClientContext, dice: SeededRng, shows: Vec<PerformanceSpec>) -> Self {
+    pub(crate) fn new(
+        name: String,
+        public: ClientContext,
+        dice: SeededRng,
+        shows: Vec<PerformanceSpec>,
+    ) -> Self {
         let (plain, lively) = shows.into_iter().partition(|show| show.price == 0);
         Self { visitor: SimClient::new(name, public, dice), plain, lively, remembered: Vec::new() }
     }

@@ -154,6 +154,15 @@ fn command_reference(command: &[&str]) -> String {
     page
 }
 
+/// Exported only for the alert rules of the previous release.
+const METRIC_ALIASES: [&str; 5] = [
+    "marquee_group_is_home ",
+    "marquee_group_has_home ",
+    "marquee_group_letters_waiting ",
+    "marquee_answers_total ",
+    "marquee_refusals_total ",
+];
+
 #[tokio::test]
 async fn the_monitoring_page_lists_exactly_the_exported_metrics() {
     let documented: BTreeSet<String> = read("docs/monitoring.md")
@@ -173,6 +182,7 @@ async fn the_monitoring_page_lists_exactly_the_exported_metrics() {
     let complete = poll_until("every documented metric", async || {
         let metrics = decode_utf8(&monitor.get("/metrics").await.bytes);
         exported.extend(metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")).map(str::to_owned));
+        exported.retain(|metric| !METRIC_ALIASES.iter().any(|alias| metric.starts_with(alias)));
         exported.is_superset(&documented).then_some(())
     })
     .await;
@@ -318,8 +328,7 @@ fn the_guides_use_the_labels_of_the_pages() {
 
 #[test]
 fn feature_levels_appear_only_in_the_upgrade_guide_internals_and_references() {
-    let allowed =
-        ["upgrading.md", "upgrading-older.md", "cli.md", "configuration.md", "errors.md", "routes.md"];
+    let allowed = ["upgrading.md", "changelog.md", "cli.md", "configuration.md", "errors.md", "routes.md"];
     let internals = pages_for("Internals");
     for (name, text) in manual_pages().chain([("../README.md".to_owned(), read("README.md"))]) {
         if allowed.contains(&name.as_str()) || internals.contains(&name) {

@@ -14,7 +14,12 @@ use crate::quote::{Payout, RefundQuote};
 /// For [`CancellingParty::Buyer`], the order needs its [current deadlines](Order::with_current_deadlines), which
 /// [`Reader::order`](crate::read::Reader::order) provides.
 #[must_use]
-pub(crate) fn refund_quote(order: &Order, tickets: &[usize], party: CancellingParty, now_ms: u64) -> RefundQuote {
+pub(crate) fn refund_quote(
+    order: &Order,
+    tickets: &[usize],
+    party: CancellingParty,
+    now_ms: u64,
+) -> RefundQuote {
     let seats = || tickets.iter().filter_map(|index| order.tickets.get(*index)).map(|ticket| &ticket.place);
     let line_refund = |line: &OrderLine| match line.refund {
         LineRefund::ByPolicy => order.refund_for_price(line.amount(), now_ms),

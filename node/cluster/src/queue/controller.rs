@@ -78,7 +78,12 @@ impl Controller {
 
     /// Returns a higher threshold if visitors can be admitted. Call it a few times per second; it returns a threshold
     /// at most once per second, and never while nobody waits.
-    pub(crate) fn next_threshold(&mut self, status: &RoomStatus, pressure: Pressure, now_ms: u64) -> Option<u64> {
+    pub(crate) fn next_threshold(
+        &mut self,
+        status: &RoomStatus,
+        pressure: Pressure,
+        now_ms: u64,
+    ) -> Option<u64> {
         if now_ms.abs_diff(self.adjusted_ms) >= STEP_MS {
             self.adjusted_ms = now_ms;
             self.adjust_rate(status, pressure, now_ms);

@@ -19,8 +19,8 @@ mod status;
 mod tests;
 mod tokens;
 
-pub use controller::Pressure;
 pub(crate) use controller::Controller;
+pub use controller::Pressure;
 pub use sample::{RollingSample, Sample};
 pub use status::{QueueAnswer, QueueError, RoomMode, RoomStatus, Sale, SaleState};
 pub use tokens::{QueueKey, Token};

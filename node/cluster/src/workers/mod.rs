@@ -93,7 +93,11 @@ impl Workers {
 
     /// Runs `transfer`, which hands a group's leadership to another node. The group's workers that
     /// [send messages](Worker::sending_messages) first commit their results, and stay paused until it returns.
-    pub(crate) async fn pause_sending_during<T>(&self, group: GroupId, transfer: impl Future<Output = T>) -> T {
+    pub(crate) async fn pause_sending_during<T>(
+        &self,
+        group: GroupId,
+        transfer: impl Future<Output = T>,
+    ) -> T {
         let mut senders = self.0.lock().clone();
         senders.retain(|id, health| id.group == Some(group) && health.lock().sends_messages);
         let _paused: Vec<PauseGuard> = senders.values().map(PauseGuard::new).collect();

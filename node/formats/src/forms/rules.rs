@@ -341,7 +341,12 @@ impl RulesForm {
     }
 
     /// Converts the fields that are present, adding errors to `faults`. `currency` and `zone` are the performance's.
-    pub(crate) fn to_changes(&self, currency: &str, zone: &TimeZone, faults: &mut FieldFaults) -> Vec<RuleChange> {
+    pub(crate) fn to_changes(
+        &self,
+        currency: &str,
+        zone: &TimeZone,
+        faults: &mut FieldFaults,
+    ) -> Vec<RuleChange> {
         let tax = self.tax.as_ref().map(|tax| tax.as_ref().map(|tax| tax.to_tax(faults)));
         let fees =
             convert_list(self.fees.as_deref(), "/fees", faults, |fee, faults| fee.to_fee(currency, faults));

@@ -63,11 +63,14 @@ pub use images::ImageImportReport;
 pub use importer::{Confirmation, ImportFailure, ImportOptions, ImportOutcome, Importer};
 pub use input::ImportInput;
 pub use locate::pointer_line_column;
-pub use plan::{ImportField, ObjectCounts, PerformanceChange, PerformancePreview, Plan, PlannedAction, PlannedChange, Progress, Report};
 pub(crate) use plan::{ImportError, MissingPerformance};
-pub(crate) use source::VALUE_BYTES_MAX;
-pub use source::SourceFile;
+pub use plan::{
+    ImportField, ObjectCounts, PerformanceChange, PerformancePreview, Plan, PlannedAction, PlannedChange,
+    Progress, Report,
+};
 pub(crate) use source::SourceError;
-pub(crate) use upload::scale_limit;
+pub use source::SourceFile;
+pub(crate) use source::VALUE_BYTES_MAX;
 pub use upload::UPLOAD_BYTES_MAX;
 pub(crate) use upload::UPLOAD_ITEMS_MAX;
+pub(crate) use upload::scale_limit;

@@ -24,8 +24,8 @@ use marquee_state::catalog::validation::FieldFault;
 use marquee_state::catalog::{CreatedEntity, EntityKind, Outcome, Refusal};
 use marquee_state::quoted::QuotedText;
 
-pub use self::changes::{PerformanceChange, PlannedChange};
 pub(crate) use self::changes::MissingPerformance;
+pub use self::changes::{PerformanceChange, PlannedChange};
 pub use self::fields::ImportField;
 pub use self::preview::PerformancePreview;
 use super::check::CheckedImport;

@@ -29,7 +29,7 @@ mod write;
 mod tests;
 
 pub(crate) use html::is_html_page;
+pub(crate) use read::JsonLdParams;
 pub(crate) use read::read_into;
 pub use read::{parse_terms, read};
-pub(crate) use read::JsonLdParams;
 pub use write::{DetailLevel, TicketsLeft, build_graph, build_graph_with_availability};

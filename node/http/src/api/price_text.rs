@@ -18,7 +18,12 @@ pub fn order_fee_notice(texts: Texts, performance: &Performance) -> Option<Strin
 
 /// Names the current early-bird tier and its end, in the venue's time zone.
 #[must_use]
-pub(crate) fn tier_notice(texts: Texts, performance: &Performance, zone: &TimeZone, now_ms: u64) -> Option<String> {
+pub(crate) fn tier_notice(
+    texts: Texts,
+    performance: &Performance,
+    zone: &TimeZone,
+    now_ms: u64,
+) -> Option<String> {
     describe_tier(texts, performance, &QuantityLimits::default(), zone, now_ms)
 }
 

@@ -9,7 +9,7 @@ use metrics::{Key, Label};
 use metrics_exporter_prometheus::LabelSet;
 use metrics_exporter_prometheus::formatting::{write_help_line, write_metric_line, write_type_line};
 
-/// Pairs of metric name and alias. Both names are exported, with the same samples.
+/// Pairs of metric name and alias. The alert rules of 0.1.2 use the aliases, so 0.1.3 is the last version to export them.
 const ALIASES: [(&str, &str); 5] = [
     ("group_is_leader", "group_is_home"),
     ("group_has_leader", "group_has_home"),

@@ -8,9 +8,9 @@ use jiff::Timestamp;
 use marquee_services::RequestContext;
 use marquee_services::organizations::credentials::CredentialCreator;
 use marquee_services::webhooks::WebhookEndpoints;
+pub(crate) use marquee_services::webhooks::use_cases::parse_event_types;
 use marquee_services::webhooks::use_cases::{self, AttributedEndpoint};
 pub use marquee_services::webhooks::use_cases::{allowed_destinations, parse_endpoint_id};
-pub(crate) use marquee_services::webhooks::use_cases::parse_event_types;
 use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
 use marquee_state::webhooks::{
     Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, ExtendedEventType,
@@ -208,7 +208,10 @@ pub fn organizer_webhooks<'a>(app: &'a App, caller: &Caller) -> Result<WebhookEn
 ///
 /// # Errors
 /// `not-found` if webhooks are disabled.
-pub(crate) fn organization_webhooks<'a>(app: &'a App, grant: &Grant) -> Result<WebhookEndpoints<'a>, Problem> {
+pub(crate) fn organization_webhooks<'a>(
+    app: &'a App,
+    grant: &Grant,
+) -> Result<WebhookEndpoints<'a>, Problem> {
     use_cases::require_enabled(app)?;
     Ok(WebhookEndpoints::for_account(&app.replica, grant.organization.owner()))
 }

@@ -62,8 +62,8 @@ mod wire;
 pub use amount::{amount_step, check_price, minimum_charge};
 pub use permissions::KeyCheck;
 pub(crate) use permissions::MissingPermission;
-pub use rehearsal::{Rehearsal, RehearsalStep};
 pub(crate) use rehearsal::RehearsalError;
+pub use rehearsal::{Rehearsal, RehearsalStep};
 
 #[cfg(test)]
 mod tests;

@@ -36,7 +36,11 @@ pub(crate) fn queue_sign_in_alert(context: &RequestContext, session: Claims, age
 }
 
 /// Queues an e-mail about a change to an account's second factor.
-pub(crate) fn queue_second_factor_notice(context: &RequestContext, account: AccountId, notice: SecondFactorNotice) {
+pub(crate) fn queue_second_factor_notice(
+    context: &RequestContext,
+    account: AccountId,
+    notice: SecondFactorNotice,
+) {
     spawn(context, account, "two-factor notice", move |replica, language| async move {
         second_factor::notify_owner(&replica, account, notice, &language).await
     });
@@ -63,7 +67,11 @@ pub(super) fn queue_password_notice(context: &RequestContext, id: AccountId) {
 }
 
 /// Queues an e-mail if a sign-in used a recovery code.
-pub(crate) fn queue_recovery_code_alert(context: &RequestContext, session: &Claims, code: Option<OneTimeCode>) {
+pub(crate) fn queue_recovery_code_alert(
+    context: &RequestContext,
+    session: &Claims,
+    code: Option<OneTimeCode>,
+) {
     if session.roles.has_second_factor() && matches!(code, Some(OneTimeCode::Recovery(_))) {
         queue_second_factor_notice(context, session.account, SecondFactorNotice::RecoveryCodeUsed);
     }

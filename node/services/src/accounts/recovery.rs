@@ -52,7 +52,11 @@ pub async fn send_password_reset(
 ///
 /// # Errors
 /// If the group does not respond.
-pub(crate) async fn send_booking_list(replica: &Replica, to: EmailAddress, language: &str) -> Result<(), Failure> {
+pub(crate) async fn send_booking_list(
+    replica: &Replica,
+    to: EmailAddress,
+    language: &str,
+) -> Result<(), Failure> {
     let has_emailed_orders = !replica.snapshot()?.messages().orders(&to, 1)?.is_empty();
     if !has_emailed_orders {
         let (imported, _gaps) = find_imported_orders(replica, &to, false).await;

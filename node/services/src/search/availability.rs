@@ -97,7 +97,11 @@ impl PerformanceFilter {
 
 /// Returns the lowest starting price of a performance and of those of its event in the venue's other halls at that time.
 #[must_use]
-pub(crate) fn lowest_price_at_start(catalog: &CatalogIndex, performance: &Performance, now_ms: u64) -> Option<i64> {
+pub(crate) fn lowest_price_at_start(
+    catalog: &CatalogIndex,
+    performance: &Performance,
+    now_ms: u64,
+) -> Option<i64> {
     let start_ms = performance.schedule.starts_at_ms;
     catalog
         .showtimes_at(performance.event, performance.venue, start_ms)

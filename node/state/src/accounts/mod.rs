@@ -50,7 +50,7 @@ pub use personal_data::{PersonName, ZipCode};
 pub use refresh_token::RefreshToken;
 pub use revocations::Revocations;
 pub use roles::{Role, Roles};
-pub use tables::{OperatorCache, Snapshot};
 pub(crate) use tables::PendingDeletion;
+pub use tables::{OperatorCache, Snapshot};
 pub use tokens::{AccessTokens, Claims, SessionId};
 pub use user_agent::UserAgent;

@@ -29,8 +29,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-pub use command::encode_command;
 pub(crate) use command::decode_command;
+pub use command::encode_command;
 pub use extended::{ExtendedCommand, LogAnswer, LogCommand, RegisteredCommand};
 pub use handover_check::check_untrusted_step;
 use marquee_ledger::category_counts::SeatCounter;

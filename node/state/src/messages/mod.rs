@@ -52,8 +52,11 @@ pub mod waitlist_notice;
 pub use announcements::{Announcement, AnnouncementContent};
 pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
 pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
-pub use extended::{BoxOfficeNotice, ExtendedCommand, ExtendedDraft, ExtendedOutcome, ExtendedRefusal, ExtendedResult, ExtendedSubject, HostNotice};
 pub(crate) use extended::ExtendedMessage;
+pub use extended::{
+    BoxOfficeNotice, ExtendedCommand, ExtendedDraft, ExtendedOutcome, ExtendedRefusal, ExtendedResult,
+    ExtendedSubject, HostNotice,
+};
 pub use notifications::{NewNotification, Notification, NotificationContent};
 pub use opt_outs::{MailboxId, OptOutScope, OptOuts, Topic};
 pub use part::Messages;

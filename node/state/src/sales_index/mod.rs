@@ -24,8 +24,8 @@ pub mod views;
 mod writer;
 
 use marquee_ledger::{Currency, EventId, FatalError, OrganizationId, PerformanceId};
-pub use reader::{KeyRange, SalesIndex};
 pub(crate) use reader::{Direction, IndexRow, IndexRows};
+pub use reader::{KeyRange, SalesIndex};
 use redb::ReadableTable;
 pub use views::View;
 pub use views::totals::{AllTimeSales, offset_table_start_ms};

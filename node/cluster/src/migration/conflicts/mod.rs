@@ -322,7 +322,11 @@ fn order_with_layout(ledger: &Reader<'_>, id: OrderId) -> Result<(Order, u32), F
 ///
 /// # Errors
 /// If reading the state fails.
-pub(crate) fn changed_since(snapshot: &Snapshot, venue: u32, after_ms: u64) -> Result<Vec<ChangedRecord>, Failure> {
+pub(crate) fn changed_since(
+    snapshot: &Snapshot,
+    venue: u32,
+    after_ms: u64,
+) -> Result<Vec<ChangedRecord>, Failure> {
     list_changes(snapshot, venue, after_ms, false)
 }
 

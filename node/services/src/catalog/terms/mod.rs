@@ -48,8 +48,8 @@ pub use marquee_state::catalog::terms::{
     Inheritance, ListChoice, ListConditions, PartialTerms, RecordExtension, ResolvedTerms, Resolver,
     TermsField, TermsLayer, TermsPrice, TermsRequest, TermsScope, TermsSource,
 };
-pub use outlook::{layer_venues, resolve_layer};
 pub(crate) use outlook::DISTANT_START_MS;
+pub use outlook::{layer_venues, resolve_layer};
 pub use rollout::{
     AffectedPerformance, ReportPage, TermsReport, outdated_performances, planned_updates, update_outdated,
 };

@@ -24,8 +24,11 @@ use marquee_state::organizations::{Capability, Denial, Grant, Permission, Resour
 use marquee_state::partition::Partition;
 use moka::sync::Cache;
 pub(crate) use personal_data::SubscriberData;
-pub use renewals::{erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal, release_renewal, renewal_page};
 pub(crate) use renewals::advance_renewals;
+pub use renewals::{
+    erase_renewal, import_subscribers, invite_subscribers, list_renewals, load_renewal, release_renewal,
+    renewal_page,
+};
 pub use subscribers::{
     find_other_tickets, give_added_date, list_subscriptions, release_added_date, take_added_date,
 };

@@ -17,5 +17,5 @@ pub mod revenue_cache;
 pub mod scope;
 pub mod support_search;
 
-pub use marquee_cluster::reports::{order_search, revenue};
 pub(crate) use marquee_cluster::reports::{MAX_SCANNED_ORDERS, order_rate};
+pub use marquee_cluster::reports::{order_search, revenue};
