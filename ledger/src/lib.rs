@@ -145,7 +145,6 @@ pub mod waitlist;
 
 pub use apply::{HoldPreview, Ledger, LedgerEntry, Options};
 pub use booking_number::BookingNumber;
-pub(crate) use booking_number::NotABookingNumber;
 pub use change::Change;
 pub use command::{Answer, Command, Outcome, Request, RequestKey};
 pub use error::FatalError;

@@ -547,14 +547,6 @@ impl From<PromoRefusal> for Refusal {
 
 #[allow(clippy::missing_errors_doc, reason = "every query fails only on a storage error or a corrupt record")]
 impl Reader<'_> {
-    /// Returns the events that have or had codes under a partition.
-    pub(crate) fn events_with_codes(&self, partition: u32) -> Result<Vec<EventId>, FatalError> {
-        let scope = group_scope(partition);
-        let events =
-            self.with_office_table(|rows| rows.items_down_from::<EventCodes>(scope, u128::MAX, usize::MAX))?;
-        Ok(events.into_iter().map(EventId).collect())
-    }
-
     /// Returns the original or a venue's copy of an event's unlimited codes.
     pub fn unlimited_codes(&self, partition: u32, event: EventId) -> Result<UnlimitedCodes, FatalError> {
         Ok(self.with_office_table(|rows| read_event_codes(rows, partition, event))?.unlimited)

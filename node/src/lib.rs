@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `marquee-texts`, [`print`](mod@print) | translated texts; PDF tickets |
 //! | [`payments`] | payment gateways: charges and refunds |
-//! | `marquee-state` | a group's replicated state: [`machine`], [`catalog`], [`accounts`], [`directory`], [`reviews`] |
+//! | `marquee-state` | a group's replicated state: [`machine`], [`catalog`], [`accounts`], [`directory`], reviews |
 //! | [`cluster`] | membership, RPC and venue moves; services reach a group through a [`replica`] |
 //! | `marquee-services` | [`selling`], search ([`search`]), the [`outbox`] |
 //! | [`formats`] | organizers' input: [`forms`], seat map [`drawing`]s, documents to [`import`] |
@@ -51,7 +51,7 @@ pub use {marquee_formats as formats, marquee_payments as payments, marquee_print
 /// Account state and services.
 pub mod accounts {
     pub use marquee_services::accounts::{self as service, create_account};
-    pub(crate) use marquee_services::accounts::{AccountService, finish_deletions};
+
     pub use marquee_state::accounts::*;
 }
 
@@ -75,10 +75,4 @@ pub mod http {
     pub mod router {
         pub use marquee_pages::router;
     }
-}
-
-/// Review state and services.
-pub mod reviews {
-    pub use marquee_services::reviews as service;
-    pub use marquee_state::reviews::*;
 }

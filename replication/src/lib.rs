@@ -84,10 +84,8 @@ pub use self::group::{
     Timeouts, VoterCount, applied_index, delete_group, groups_with_voter, stored_groups,
     timeouts_for_round_trip,
 };
-pub(crate) use self::group::{GroupNetworkMetrics, LoggedEntry};
 pub use self::identity::{GroupId, Level, NodeId, NodeStart};
 pub use self::machine::{Digest, DigestLookup, EntryPosition, Machine, MachineError, TableVisitor};
-pub(crate) use self::store::{CompactedFile, CorruptionFlag, LogInspection, StoreMetrics};
 pub use self::store::{
     DatabaseFile, FileMismatch, InjectedBugs, Pause, PipelinePacer, PipelineStep, QuarantinedFile,
     SimulationOptions, StateInspection, StorageKey, Store, StoreError, StoreFailure, StoreOptions,

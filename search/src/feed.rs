@@ -54,14 +54,6 @@ pub struct Interests {
     pub limit: usize,
 }
 
-impl Interests {
-    /// Returns whether the user has no preferred kinds or genres and follows nothing.
-    #[must_use]
-    pub(crate) fn has_no_preferences(&self) -> bool {
-        self.kinds.is_empty() && self.genres.is_empty() && self.people.is_empty() && self.venues.is_empty()
-    }
-}
-
 /// An event that could be recommended.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Candidate {

@@ -28,7 +28,6 @@ pub use self::comparison::{CardComparison, CardDifference, CardField};
 pub(crate) use self::payment::ReservedCards;
 pub use self::payment::{CardPayment, CardRefund, Visit};
 pub(crate) use self::read::{CardOfCode, CardRows, history_key};
-pub(crate) use self::split::CardPart;
 pub use self::split::CardSplit;
 pub(crate) use self::split::{SaleItem, SplitRules};
 use crate::command::Secret;

@@ -19,7 +19,6 @@ use serde::Deserialize;
 
 pub use self::invoices::{DocumentDetails, InvoiceRequest, IssueMode, MissingContent, WaitingInvoice};
 pub use self::number::DocumentNumber;
-pub(crate) use self::number::NotADocumentNumber;
 pub use self::settings::{BankDetails, InvoiceSettings, TaxDescription};
 use crate::erasure::ErasureObstacle;
 use crate::error::FatalError;

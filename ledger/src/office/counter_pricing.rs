@@ -10,7 +10,6 @@ use crate::command::PricedSeat;
 use crate::error::FatalError;
 use crate::hold::Hold;
 use crate::ids::{HoldId, OfficeId, OrderId, PerformanceId};
-use crate::levels;
 use crate::order::Order;
 use crate::pricing::{
     Basket, CodeAllowance, CodeDiscount, LineKind, MAX_RULES, MAX_TEXT_CHARS, OrderLine, Percent, Pricing,
@@ -127,15 +126,6 @@ pub(crate) fn at_configured_price(terms: &Terms, seat: &PricedSeat) -> Result<Pr
 }
 
 impl Reader<'_> {
-    /// Like [`quote_counter_sale_at_level`](Self::quote_counter_sale_at_level), at feature level 12.
-    pub(crate) fn quote_counter_sale(
-        &self,
-        office: OfficeId,
-        query: &SaleQuery<'_>,
-    ) -> Result<Result<PricedSale, Refusal>, FatalError> {
-        self.quote_counter_sale_at_level(levels::ORDER_LINES, office, query)
-    }
-
     /// Prices a sale as `office` would at its group's feature level, from this ledger alone. It does not check that the
     /// seats are free.
     pub fn quote_counter_sale_at_level(

@@ -221,16 +221,6 @@ impl PricedExchange {
 }
 
 impl Reader<'_> {
-    /// Like [`quote_till_return_at_level`](Self::quote_till_return_at_level), at feature level 12.
-    pub(crate) fn quote_till_return(
-        &self,
-        order: &Order,
-        tickets: &[usize],
-        increment: i64,
-    ) -> Result<PricedReturn, FatalError> {
-        Ok(PricedReturn::from_postings(order, &self.other_orders(order)?, tickets, increment))
-    }
-
     /// Prices the return of the valid tickets at the indices `tickets`, as `office` would at its group's feature level.
     /// `increment` is the session's [cash rounding increment](super::till::Session::cash_increment).
     pub fn quote_till_return_at_level(
@@ -245,17 +235,6 @@ impl Reader<'_> {
             return Ok(Ok(PricedReturn::at_branch(order, tickets, increment)));
         }
         Ok(PricedReturn::new(order, self.refund_source(level, order)?, tickets, increment))
-    }
-
-    /// Like [`quote_till_exchange_at_level`](Self::quote_till_exchange_at_level), at feature level 12.
-    pub(crate) fn quote_till_exchange(
-        &self,
-        order: Order,
-        tickets: &[usize],
-        query: &SaleQuery<'_>,
-        cash_increment: i64,
-    ) -> Result<Result<PricedExchange, Refusal>, FatalError> {
-        self.quote_till_exchange_at_level(levels::ORDER_LINES, order, tickets, query, cash_increment)
     }
 
     /// Prices a till's exchange of the valid tickets at the indices `tickets` for the seats of `query`. It does not

@@ -27,7 +27,6 @@ pub use renewal::{Renewal, RenewalStatus, RenewalTerms, Subscriber};
 pub(crate) use sale::PackageHold;
 pub use sale::{PackageSale, SeriesTicket};
 pub(crate) use sale::{Subscription, derive_bits};
-pub(crate) use seat_move::MovableDate;
 pub use seat_move::{MovableSeries, SeatMoveRefusal, SeatMoveRequest};
 pub(crate) use seat_move::{MovedSeats, SEAT_MOVE_GATEWAY};
 use serde::Deserialize;

@@ -12,7 +12,6 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
@@ -213,15 +212,6 @@ impl OfficeCredentials {
         membership.save_peer_names(&self.names)?;
         Ok(membership)
     }
-}
-
-/// Renews a confined box office's certificate periodically. Runs until dropped.
-pub(crate) async fn run_certificate_renewal(
-    net: Arc<ClusterNetwork>,
-    views: Arc<SharedDirectoryView>,
-    own: JoinKey,
-) {
-    renew_certificate(&net, &views, &own).await;
 }
 
 /// The loop of [`run_certificate_renewal`]. It borrows its arguments, so that a worker can restart it.

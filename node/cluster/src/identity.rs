@@ -247,20 +247,6 @@ impl ClusterMembership {
         Self::create_full_member(data_dir, files, authority, NodeId(1), (&[], &BTreeSet::new()), lifetime)
     }
 
-    /// Creates a new cluster from a node of a lost one. The `lost` nodes are permanently rejected.
-    ///
-    /// # Errors
-    /// If the directory already belongs to a cluster or cannot be written.
-    pub(crate) fn recreate_cluster(
-        data_dir: &Path,
-        cluster: &str,
-        node: NodeId,
-        lost: &BTreeSet<NodeId>,
-        lifetime: Duration,
-    ) -> Result<Self, MembershipFileError> {
-        Self::recreate_cluster_with(data_dir, &SecretFiles::default(), cluster, node, lost, lifetime)
-    }
-
     /// Like [`recreate_cluster`](Self::recreate_cluster), and writes the keys through `files`.
     ///
     /// # Errors

@@ -287,11 +287,6 @@ impl KeyRotation {
     }
 }
 
-/// Lets other full nodes fetch a certificate chain and its key under `name`.
-pub(crate) fn offer_https_certificate(net: &ClusterNetwork, name: &'static str, pem: &[u8]) {
-    set_https_certificate_offer(net, name, Some(pem));
-}
-
 /// Like [`offer_https_certificate`], for any name. `None` withdraws the offer.
 pub fn set_https_certificate_offer(net: &ClusterNetwork, name: &str, pem: Option<&[u8]>) {
     match pem {

@@ -50,7 +50,6 @@ use marquee_state::catalog::entity::Performance;
 use marquee_state::catalog::validation::FieldFault;
 use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
 
-pub(crate) use self::header::COLUMN_ALIASES;
 pub(crate) use self::header::has_header_row;
 use self::header::{
     DATE_COLUMN, PRICE_LIST_COLUMN, STATUS_COLUMN, TICKET_TYPE_PREFIX, TIME_COLUMN, check_header,

@@ -118,7 +118,7 @@ pub struct NodeState {
     /// Cancelled on shutdown, which ends open-ended streams.
     pub stopping: CancellationToken,
     /// The certificate that the HTTPS listener serves.
-    pub public_certificate: Arc<tls::PublicCertificate>,
+    pub public_certificate: Arc<web::tls::PublicCertificate>,
     /// Rate and concurrency limits.
     pub limits: RateLimiter,
     /// Ranks nodes by distance from a customer.

@@ -11,7 +11,6 @@ use marquee_ledger::{ConversationId, OrderId};
 use marquee_services::support::identity::RequesterIdentity;
 use marquee_services::support::open_count::OpenCountCache;
 pub use marquee_services::support::use_cases::SupportRequest;
-pub(crate) use marquee_services::support::use_cases::validate_message;
 use marquee_services::support::use_cases::{self, Side};
 use marquee_services::{RequestContext, support as service};
 use marquee_state::support::{

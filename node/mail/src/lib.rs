@@ -24,7 +24,6 @@ mod tls;
 
 pub use bounces::BounceReport;
 pub use catcher::MailCatcher;
-pub(crate) use dkim::InvalidKey;
 pub use dkim::{KeyKind, Signer, new_key};
 pub use email::{Attachment, Email};
 pub use mailer::{Mailer, MailerConfigError, MailerOptions, SendError, ServerOptions};

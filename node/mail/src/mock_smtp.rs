@@ -67,6 +67,7 @@ impl MockSmtpServer {
 
     /// Returns the name in the most recent `EHLO` command.
     #[must_use]
+    #[cfg(test)]
     pub(crate) fn hello_name(&self) -> String {
         self.state.lock().hello_name.clone()
     }

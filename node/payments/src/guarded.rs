@@ -179,7 +179,8 @@ impl GuardedGateway {
         self.shared.is_read_only.get_or_init(|| is_restore_unconfirmed);
     }
 
-    /// Returns the circuit breaker's state, for metrics and operators.
+    /// Returns the circuit breaker's state.
+    #[cfg(test)]
     pub(crate) fn breaker(&self) -> BreakerState {
         self.shared.breaker.lock().state()
     }

@@ -11,7 +11,6 @@ use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::{TokioExecutor, TokioTimer},
 };
-pub(crate) use marquee_outbound::connector_with_resolver;
 pub use marquee_outbound::{connector, format_error_chain};
 
 use super::{GatewayError, Secret, TraceHeaders};

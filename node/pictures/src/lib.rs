@@ -17,7 +17,6 @@ mod pixels;
 
 pub use cache::DiskCache;
 pub use file_store::FileStore;
-pub(crate) use file_store::StoredFile;
 use image::codecs::png::PngEncoder;
 use image::{ImageFormat, Rgb, RgbImage, imageops};
 use pixels::Pixels;

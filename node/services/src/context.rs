@@ -185,12 +185,6 @@ impl RequestContext {
         Self { code: code.map(str::to_owned), ..self }
     }
 
-    /// Makes [`confirm`](Self::confirm) pass. Only for released functions whose callers check the code themselves.
-    #[must_use]
-    pub(crate) fn already_confirmed(self) -> Self {
-        Self { is_confirmed: true, ..self }
-    }
-
     /// Returns the node, for functions that do not depend on the caller.
     #[must_use]
     pub fn node(&self) -> &dyn NodeServices {

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
-use ed25519_dalek::{SigningKey, VerifyingKey};
+use ed25519_dalek::SigningKey;
 use zeroize::Zeroizing;
 
 use crate::secret_files::SecretFiles;
@@ -287,11 +287,6 @@ pub fn form_key(of_requests: &SecretKey) -> SecretKey {
 
 /// Ed25519 public keys by key number.
 pub type PublicKeys = BTreeMap<u32, [u8; 32]>;
-
-/// Converts the keys to verifying keys, skipping malformed ones.
-pub(crate) fn to_verifying_keys(keys: &PublicKeys) -> impl Iterator<Item = (u32, VerifyingKey)> {
-    keys.iter().filter_map(|(number, key)| Some((*number, VerifyingKey::from_bytes(key).ok()?)))
-}
 
 /// Returns random bytes from the operating system.
 ///

@@ -82,8 +82,6 @@ pub const PUBLIC_PAGES: Level = Level(10);
 
 /// The ledger's limits are replicated through the log instead of being read from each node's settings.
 pub(crate) const REPLICATED_LIMITS: Level = Level(1);
-/// Orders that existed only on a diverged replica can be restored.
-pub(crate) const ORDER_RESTORE: Level = Level(1);
 /// An unreadable command stops the replica instead of being skipped.
 pub(crate) const STOP_ON_UNREADABLE: Level = Level(1);
 /// The directory identifies joining nodes by their keys.
@@ -104,14 +102,10 @@ pub(crate) const DEFERRED_GROUP_CREATION: Level = Level(3);
 /// E-mail notifications are queued and sent.
 pub const EMAIL_MESSAGES: Level = Level(4);
 
-/// Customers can open support conversations.
-pub(crate) const SUPPORT_CONVERSATIONS: Level = Level(5);
 /// Reminders are sent, and recipients choose their topics.
 pub const REMINDERS: Level = Level(5);
 /// The ledger updates each performance's sales totals with every sale.
 pub const SALES_TOTALS: Level = Level(5);
-/// Refunds and disputes that start at the payment gateway are recorded in the ledger.
-pub(crate) const GATEWAY_REFUNDS: Level = Level(5);
 /// An order records its seller.
 pub const ORDER_SELLERS: Level = Level(5);
 
@@ -137,8 +131,6 @@ pub const ORDER_REMARKS: Level = Level(6);
 pub(crate) const AGENT_NOTIFICATIONS: Level = Level(6);
 /// Accounts can receive SMS, push notifications and additional reminders.
 pub const SMS_AND_PUSH: Level = Level(6);
-/// Seat map views are counted.
-pub(crate) const SEAT_MAP_VIEWS: Level = Level(6);
 /// An order keeps its seats while its payment is queued for the gateway.
 pub const PAYMENT_QUEUE: Level = Level(6);
 
@@ -190,8 +182,6 @@ pub const ON_SALE_RECORDS: Level = Level(10);
 pub const ORGANIZATIONS: Level = marquee_ledger::levels::ORGANIZATIONS;
 /// Accounts can have a second factor.
 pub const SECOND_FACTORS: Level = Level(11);
-/// Privileged actions are recorded in the audit log.
-pub(crate) const AUDIT_LOG: Level = Level(11);
 
 /// An account that leaves an unverified e-mail address does not keep it reserved, and no account displaces the new
 /// holder of its previous address.
@@ -250,12 +240,6 @@ pub const ASSIGNED_VENUES: Level = marquee_ledger::levels::ASSIGNED_VENUES;
 /// The gossip key under which a node announces the highest level that it supports. A node that does not set
 /// the key supports only level 0.
 pub const LEVEL_GOSSIP_KEY: &str = "level";
-
-/// The level that a group needs before the command may be written to its log.
-#[must_use]
-pub(crate) fn required_for_command(command: &Command) -> Level {
-    command.required_level()
-}
 
 /// The highest level that a node has announced, or `None` if gossip has no information about the node.
 #[must_use]

@@ -49,15 +49,6 @@ pub(crate) struct InlineMessages {
     staff: String,
 }
 
-/// Like [`Locale::translation_modules`], for a complete language.
-pub(crate) fn page_translation_modules(
-    language: Language,
-    everywhere: &UsedMessageKeys,
-    seats: &UsedMessageKeys,
-) -> [(&'static str, String); 2] {
-    Locale::closest_built_in(language.tag()).translation_modules(everywhere, seats)
-}
-
 impl Locale {
     /// Generates the modules as pairs of name prefix and source: one with the messages for all pages, and `seats-`
     /// with the additional ones for the seat map.

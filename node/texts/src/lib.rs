@@ -37,7 +37,6 @@ pub use check::Finding;
 pub use coverage::{Coverage, LanguageReport, built_in_source, check_languages};
 pub use date_time::FormattedTime;
 pub use editor::editor_translation_modules;
-pub(crate) use js_modules::page_translation_modules;
 pub use language::Language;
 pub use locale::Locale;
 pub use message_files::message_files;

@@ -70,18 +70,6 @@ impl GoogleWalletClient {
         })
     }
 
-    /// Creates a performance's class, or updates it if it differs. If the start changed, phones show a notification.
-    ///
-    /// # Errors
-    /// Fails if Google rejects the request or does not respond.
-    pub(crate) async fn write_class(
-        &self,
-        occasion: &PassPerformance,
-        now: Timestamp,
-    ) -> Result<(), WalletError> {
-        self.write_class_with_logo(occasion, None, now).await
-    }
-
     /// Like [`write_class`](Self::write_class), with the URL of a logo. If Google rejects that, as when it cannot fetch
     /// the image, the class is written without one.
     ///

@@ -22,5 +22,4 @@ pub use download::{DownloadError, Downloader};
 pub use payload::{Amount, BookingPrices, PayloadData, PayloadLine, PayloadTaxTotal, WebhookPayload};
 pub use relay::{RelayConfigError, RelayMessage, SmsPushRelay};
 pub use sender::{NoResponseError, ReceiverResponse, WebhookClient, WebhookTarget, format_secret};
-pub(crate) use ssrf::ForbiddenUrl;
 pub use ssrf::{DestinationPolicy, check_url};

@@ -82,7 +82,6 @@ use self::inbox::FeedInbox;
 pub use self::object::{
     BODY_BYTES_MAX, EphemeralObject, FeedKey, FeedObject, FeedSink, FeedState, FeedVersion,
 };
-pub(crate) use self::object::{EPHEMERAL_BYTES_MAX, ID_BYTES_MAX};
 pub use self::store::{FeedStore, FeedStoreOptions};
 use self::task::FeedTask;
 use crate::gossip::Gossip;

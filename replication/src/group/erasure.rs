@@ -44,15 +44,6 @@ impl<M: Machine> Group<M> {
         let _ = engine.raft.trigger().purge_log(index).await;
     }
 
-    /// Moves every row of the state to a new page, without changing it. The old pages, whose unused parts can
-    /// contain deleted data, become [free](crate::Store::overwrite_free_state_pages). Blocks.
-    ///
-    /// # Errors
-    /// Fails if the store is closed, or if the state cannot be read or written.
-    pub(crate) fn rewrite_rows(&self, pause: Pause<'_>) -> Result<(), StoreError> {
-        self.rewrite_tables(&|_name| true, pause)
-    }
-
     /// Returns the name prefixes of the tables that still have erased bytes. The empty prefix means that erasures may
     /// have gone unrecorded, as before an upgrade.
     ///

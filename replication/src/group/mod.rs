@@ -75,10 +75,8 @@ pub use self::members::{
     LeaderTransferError, Members, MembershipChangeError, applied_index, groups_with_voter,
 };
 pub use self::network::GroupNetwork;
-pub(crate) use self::network::GroupNetworkMetrics;
 #[cfg(feature = "testing")]
 pub(crate) use self::network::fuzz;
-pub(crate) use self::offline_log::LoggedEntry;
 pub use self::offline_log::{LogContents, OfflineEntry};
 pub use self::options::{ClockStatus, GroupOptions, Timeouts, timeouts_for_round_trip};
 use self::proposer::{ProposerCounters, QueuedCommand};

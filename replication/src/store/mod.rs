@@ -51,7 +51,6 @@ pub(crate) use self::backend_checksummed::ChecksummedBackend;
 use self::backend_checksummed::scrub::{SCRUB_INTERVAL, SharedBackend, run_scrub};
 use self::backend_encrypted::EncryptedBackend;
 use self::commit_witness::CommitWitness;
-pub(crate) use self::conversion::compaction::CompactedFile;
 pub use self::conversion::compaction::compact_store;
 pub use self::conversion::{encrypt_store, reencrypt_store};
 pub(crate) use self::corruption::CorruptionFlag;

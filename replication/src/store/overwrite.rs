@@ -74,15 +74,6 @@ impl Store {
         result.map(drop).map_err(|error| self.database_error(DatabaseFile::Log, error))
     }
 
-    /// Overwrites the free pages of `state.redb`, except those that an open snapshot still needs. Call
-    /// [`Group::rewrite_rows`](crate::Group::rewrite_rows) first. Blocks.
-    ///
-    /// # Errors
-    /// Fails if the store is closed, or if the file cannot be read or written.
-    pub(crate) fn overwrite_free_state_pages(&self, pause: Pause<'_>) -> Result<(), StoreError> {
-        self.overwrite_state_pages(pause).map(drop)
-    }
-
     /// Runs [`FileOverwriter::overwrite_free_pages`] on the state.
     pub(super) fn overwrite_state_pages(&self, pause: Pause<'_>) -> Result<bool, StoreError> {
         let Some([_log, overwriter]) = &self.inner.overwriters else { return Ok(true) };

@@ -36,7 +36,6 @@ pub use self::duplex::{DuplexStream, FrameReceiver, FrameSender};
 pub use self::error::TransportError;
 pub use self::kind::TrafficKind;
 pub use self::memory::{IDLE_TIMEOUT, LinkConditions, MemoryNetwork, MemoryTransport, NetworkConditions};
-pub(crate) use self::quic::QuicMetrics;
 pub use self::quic::{
     BanNotice, BindError, EdgeAdmission, EdgeConnection, EdgeStream, EdgeUplink, QuicOptions, QuicTransport,
     RejectionReason, send_join_request,

@@ -26,7 +26,7 @@ pub use postal_codes::PostalCode;
 pub(crate) use resolver::PostalCodeCache;
 pub use resolver::{PlaceResolver, ResolvedPlace, UnknownPlace, VenueLocations, resolve_account_postal_code};
 pub use us::{City, UnknownZip, Zip, ZipLocation, all_zips, by_zip};
-pub(crate) use us::{NotAZip, by_city, nearest_zip, state_code, state_name};
+pub(crate) use us::{state_code, state_name};
 
 /// Mean radius of the Earth, in kilometers (IUGG).
 const EARTH_RADIUS_KM: f64 = 6_371.008_8;

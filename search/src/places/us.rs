@@ -8,7 +8,6 @@ use std::str::FromStr;
 use std::sync::LazyLock;
 
 use super::{Country, Locality, Point};
-use crate::fold::fold;
 
 /// Number of similar codes suggested for an unknown ZIP code.
 const SUGGESTED_ZIPS: usize = 4;
@@ -99,27 +98,6 @@ pub fn by_zip(zip: Zip) -> Result<ZipLocation, UnknownZip> {
     }
 }
 
-/// Returns the cities with this name, largest first, ignoring case and accents. `name` may specify a state,
-/// as in `Portland, ME`.
-#[must_use]
-pub(crate) fn by_city(name: &str) -> Vec<City> {
-    let (name, state) = match name.rsplit_once(',') {
-        Some((name, state)) => (name, Some(state.trim())),
-        None => (name, None),
-    };
-    let folded = fold(name);
-    let table = &*ZIP_TABLE;
-    let from = table.cities.partition_point(|row| row.folded < folded.as_str());
-    let mut found: Vec<City> = table.cities[from..]
-        .iter()
-        .take_while(|row| row.folded == folded)
-        .map(|row| row.city)
-        .filter(|city| state.is_none_or(|state| city.state.eq_ignore_ascii_case(state)))
-        .collect();
-    found.sort_by(|a, b| b.zips.cmp(&a.zips).then(a.state.cmp(b.state)));
-    found
-}
-
 /// Returns a state's two-letter code, given its code or name in any case.
 #[must_use]
 pub(crate) fn state_code(text: &str) -> Option<&'static str> {
@@ -189,15 +167,6 @@ const STATES: &[(&str, &str)] = &[
     ("WV", "West Virginia"),
     ("WY", "Wyoming"),
 ];
-
-/// Returns the ZIP code nearest to `point`, if there is one within `within_km`.
-#[must_use]
-pub(crate) fn nearest_zip(point: Point, within_km: f64) -> Option<ZipLocation> {
-    let table = &*ZIP_TABLE;
-    let near = table.zips.iter().filter_map(|row| Some((row, row.point?.distance_km(point))));
-    let (row, _) = near.filter(|(_, km)| *km <= within_km).min_by(|(_, a), (_, b)| a.total_cmp(b))?;
-    Some(ZipLocation { zip: row.zip, city: table.cities[row.city].city, point: row.point })
-}
 
 /// Returns all ZIP codes with their locations, in ascending order.
 pub fn all_zips() -> impl Iterator<Item = ZipLocation> {
@@ -340,19 +309,6 @@ mod tests {
     }
 
     #[test]
-    fn cities_match_any_spelling_largest_first() {
-        let portlands = by_city("PORTLAND");
-        assert_eq!(portlands[0].state, "OR");
-        assert!(portlands.is_sorted_by_key(|city| std::cmp::Reverse(city.zips)));
-        let maine = by_city("portland, me");
-        assert_eq!(maine.len(), 1);
-        assert!(maine[0].point.unwrap().distance_km(portlands[0].point.unwrap()) > 4_000.0);
-        assert_eq!(by_city("E. Rutherford")[0].state, "NJ");
-        assert!(by_city("Nowhere at all").is_empty());
-        assert!(by_city("").is_empty());
-    }
-
-    #[test]
     fn states_resolve_by_code_or_name() {
         assert_eq!(state_code("new york"), Some("NY"));
         assert_eq!(state_code(" me "), Some("ME"));
@@ -361,10 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn nearest_zip_code_respects_distance_limit() {
-        let fox_theatre = Point::new(37.8080, -122.2700).unwrap();
-        assert_eq!(nearest_zip(fox_theatre, 10.0).unwrap().city.name, "Oakland");
-        assert_eq!(nearest_zip(Point::new(0.0, 0.0).unwrap(), 500.0), None);
+    fn all_zip_codes_are_listed() {
         assert_eq!(all_zips().count(), ZIP_TABLE.zips.len());
     }
 

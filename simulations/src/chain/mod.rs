@@ -29,7 +29,7 @@ use marquee_state::accounts::passwords::PasswordHash;
 use marquee_state::accounts::{self, Password, PasswordHasher};
 
 pub use self::truth::Login;
-pub(crate) use self::truth::{CustomerTotals, DayTotals, SampleOrder, SampleVenue, SellerTruth, Truth};
+pub(crate) use self::truth::{SampleOrder, SampleVenue, SellerTruth, Truth};
 use crate::pipeline::{Pipeline, propose, system_clock};
 
 /// The password of every account.

@@ -251,8 +251,7 @@ impl AdminClient {
             | ClientResponse::Orders(_)
             | ClientResponse::Seat(_)
             | ClientResponse::Office(_)
-            | ClientResponse::Done
-            | ClientResponse::Status(_)) => self.report_unexpected(&other),
+            | ClientResponse::Done) => self.report_unexpected(&other),
         }
     }
 
@@ -422,8 +421,7 @@ impl AdminClient {
             | ClientResponse::Orders(_)
             | ClientResponse::Seat(_)
             | ClientResponse::Office(_)
-            | ClientResponse::Done
-            | ClientResponse::Status(_)) => self.report_unexpected(&other),
+            | ClientResponse::Done) => self.report_unexpected(&other),
         }
     }
 

@@ -210,8 +210,7 @@ impl SimClient {
             | ClientResponse::Orders(_)
             | ClientResponse::Seat(_)
             | ClientResponse::Office(_)
-            | ClientResponse::Done
-            | ClientResponse::Status(_) => {
+            | ClientResponse::Done => {
                 self.public
                     .auditor
                     .record_violation(format!("unexpected response to a ledger command: {got:?}"));

@@ -57,8 +57,6 @@ pub(crate) enum ClientRequest {
     Seat(PerformanceId, SeatIndex),
     /// A no-op command for a group.
     Touch(GroupId),
-    /// A read of a group's status.
-    Status(GroupId),
     /// A leadership transfer to another voter. It must be sent to the group's leader.
     HandOver(GroupId, NodeId),
     /// A request that all replicas of a group adopt the given node's state.
@@ -82,8 +80,6 @@ pub(crate) enum ClientResponse {
     Seat(SeatState),
     /// Success without a value.
     Done,
-    /// A group's status.
-    Status(GroupStatus),
 }
 
 /// The reason why a request has no response.
@@ -229,11 +225,6 @@ async fn handle_request(replica: &Replica, asked: ClientRequest) -> Result<Clien
                 .await
                 .map(|_answer| ClientResponse::Done)
                 .map_err(|why| classify_failure(&why))
-        }
-        ClientRequest::Status(group) => {
-            let status = context.group_status(group, READ_TIMEOUT).await;
-            let status = status.filter(|(_status, is_homes)| *is_homes).ok_or(RequestError::NotDone)?;
-            Ok(ClientResponse::Status(status.0))
         }
         ClientRequest::HandOver(group, to) => {
             let replica = context.replica(group).ok_or(RequestError::NotDone)?;

@@ -207,20 +207,6 @@ impl ObservedState {
 }
 
 impl SimNode {
-    /// Starts a node on the given disks at the given time.
-    ///
-    /// # Errors
-    /// Fails if the runtime cannot be created.
-    pub(crate) fn start(
-        settings: Settings,
-        surroundings: NodeEnvironment,
-        disks: Disks,
-        (power, pace): (PowerSupply, PipelineFaults),
-        (now_ms, clock): (u64, Clock),
-    ) -> std::io::Result<Self> {
-        Self::start_with(settings, surroundings, disks, (power, pace), (now_ms, clock), None, false)
-    }
-
     /// Like [`Self::start`], optionally with the services of the self-repair scenario, or with only its controller.
     pub(super) fn start_with(
         settings: Settings,
@@ -692,6 +678,3 @@ impl ClientRuntime {
         self.runtime.block_on(async { tokio::time::sleep_until(until).await });
     }
 }
-
-/// Running nodes by id.
-pub(crate) type RunningNodes = BTreeMap<NodeId, SimNode>;

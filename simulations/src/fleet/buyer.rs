@@ -25,8 +25,6 @@ pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 pub(crate) struct CompletedPurchase {
     /// The order and its seats.
     pub possession: AcquiredSeats,
-    /// Index of the node that responded.
-    pub through: usize,
     /// When the hold was requested.
     pub asked_at: Instant,
     /// When the hold was granted.
@@ -164,7 +162,7 @@ impl Buyer {
         let (id, token) = (order.id.to_owned(), order.token.unwrap_or_default().to_owned());
         self.await_payment(&id, &token, &order).await?;
         let possession = AcquiredSeats { performance: 0, id, seats };
-        Ok(CompletedPurchase { possession, through: self.at, asked_at, held_at, booked_at: Instant::now() })
+        Ok(CompletedPurchase { possession, asked_at, held_at, booked_at: Instant::now() })
     }
 
     async fn await_payment(&mut self, id: &str, token: &str, order: &Order<'_>) -> Result<(), String> {

@@ -115,22 +115,6 @@ impl SaleOptions {
     }
 }
 
-/// Sells single seats through the followers, with `buyers` buyers at each, while injecting each fault into
-/// the leader the given number of times. Then reads every purchase back and verifies the ledgers of all
-/// nodes. `tell` receives progress messages.
-///
-/// # Errors
-/// Fails if the cluster does not form, sales do not resume, or a ledger fails verification.
-pub(crate) async fn sell_with_faults(
-    program: Executable,
-    data: &Path,
-    faults: &[(Fault, u32)],
-    buyers: usize,
-    tell: impl FnMut(String),
-) -> anyhow::Result<FailoverReport> {
-    sell(program, data, faults, buyers, SaleOptions::default(), tell).await
-}
-
 async fn sell(
     program: Executable,
     data: &Path,

@@ -57,12 +57,6 @@ const CABLE_DETOUR_FACTOR: f64 = 1.4;
 /// Minimum delay from processing at both ends, even within one city.
 const DELAY_MIN: Duration = Duration::from_micros(250);
 
-/// Returns the city of a node.
-#[must_use]
-pub fn city(node: u64) -> &'static str {
-    node_city(node).0
-}
-
 /// Returns the one-way delay between two nodes, without jitter.
 #[must_use]
 pub(crate) fn delay(from: u64, to: u64) -> Duration {
@@ -95,6 +89,6 @@ mod tests {
         let round_trip = delay(0, 5) + delay(5, 0);
         assert!((200..250).contains(&round_trip.as_millis()), "Ashburn to Sydney: {round_trip:?}");
         assert_eq!(delay(3, 3 + CITIES.len() as u64), DELAY_MIN);
-        assert_eq!(city(0), "Ashburn");
+        assert_eq!(node_city(0).0, "Ashburn");
     }
 }

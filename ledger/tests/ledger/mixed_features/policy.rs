@@ -153,7 +153,6 @@ impl Intent {
                 RefundCommand::Remaining { .. } => {
                     panic!("only the model of baskets cancels whole purchases")
                 }
-                _ => panic!("the model lacks {command:?}"),
             }
         } else if matches!(command, ExtendedCommand::Recovery(_)) {
             Self::Recovers

@@ -45,11 +45,6 @@ impl ImageStore {
         tokio::join!(sweeping, self.sync_with_catalog());
     }
 
-    /// Fetches the missing masters that this node's replicas reference. Returns how many are still missing.
-    pub(crate) async fn fetch_missing(self: &Arc<Self>) -> usize {
-        self.fetch_missing_from(usize::MAX).await
-    }
-
     async fn fetch_missing_from(self: &Arc<Self>, others_max: usize) -> usize {
         let lacking = self.run_disk_io(Self::missing_hashes).await.unwrap_or_default();
         let fetches = stream::iter(lacking).map(|hash| Arc::clone(self).fetch_and_store(hash, others_max));

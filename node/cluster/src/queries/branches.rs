@@ -44,12 +44,6 @@ pub struct AllotmentsResponse {
     pub grants: Vec<AllotmentGrant>,
 }
 
-/// Returns a short hash for detecting changed terms.
-#[must_use]
-pub(crate) fn terms_fingerprint(terms: &Terms) -> [u8; 8] {
-    grant_fingerprint(terms, &[])
-}
-
 /// Returns a short hash for detecting changed terms or promo codes. Without codes, it equals the hash that earlier
 /// releases compute.
 #[must_use]

@@ -66,12 +66,6 @@ impl ContactsQuery {
     pub const fn new(emails: Vec<String>) -> Self {
         Self { emails, has_history: false }
     }
-
-    /// Also selects subscriptions, renewals and open balances.
-    #[must_use]
-    pub(crate) fn with_history(self) -> Self {
-        Self { has_history: true, ..self }
-    }
 }
 
 impl CustomerRecords {

@@ -114,7 +114,6 @@ impl FindPersonQuery {
         match self.reference {
             CustomerRef::Id(id) => id.partition(),
             CustomerRef::Record(record) => record.partition(),
-            _ => 0,
         }
     }
 }
@@ -134,7 +133,6 @@ impl ReadQuery for FindPersonQuery {
                 None => None,
             },
             CustomerRef::Record(record) => Some(record),
-            _ => None,
         };
         let mut lookup = PersonLookup { event: None, person: None };
         let Some(record) = record else { return Ok(lookup) };

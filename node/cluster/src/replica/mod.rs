@@ -466,15 +466,6 @@ impl Replica {
         Ok(self.snapshot()?.ledger()?.migration_state(venue)?.is_selling())
     }
 
-    /// Proposes an encoded command received from another node. A command that this node cannot decode never
-    /// reaches the log.
-    ///
-    /// # Errors
-    /// If there is no response.
-    pub(crate) async fn propose_forwarded(&self, command: Bytes) -> Result<Answer, Failure> {
-        Ok(self.check_and_propose(command).await?.base)
-    }
-
     /// Like [`propose_forwarded`](Self::propose_forwarded), but keeps an extended answer.
     pub(crate) async fn check_and_propose(&self, command: Bytes) -> Result<LogAnswer, Failure> {
         let pacer = &self.0.context.pacer;

@@ -109,7 +109,7 @@ impl PendingKeys {
         let key = match command {
             LogCommand::Base(Command::Ledger(request)) => request.key,
             LogCommand::Extended(key, _command) => *key,
-            LogCommand::Base(_) | _ => None,
+            LogCommand::Base(_) => None,
         };
         if let Some(key) = key {
             *self.0.lock().counts.entry(key.id).or_default() += 1;

@@ -10,7 +10,6 @@ pub mod known_customers;
 pub(crate) mod name_cost;
 mod name_search;
 pub(crate) mod order_listing;
-pub mod order_rate;
 pub mod order_search;
 pub(crate) mod purchase_rows;
 mod references;

@@ -15,6 +15,6 @@ mod recent_rate;
 
 pub use board::{RoomBoard, StatusUpdate, ask_leader_briefly, fetch_status, run_report_worker};
 pub use gate::{GateRequest, Verdict, check_gate, is_gate_active};
-pub(crate) use gateway_queue::{GatewayQueue, QueuedCharge};
+pub(crate) use gateway_queue::GatewayQueue;
 pub(crate) use leader::LeaderRooms;
 pub use leader::{ActiveRoom, RoomQuery, publish_status, read_sale, run_room_worker};

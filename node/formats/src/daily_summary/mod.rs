@@ -163,7 +163,6 @@ impl DailySummary {
                     AccountingProgram::Xero => csv_files::write_xero(entries, mapping)?,
                     AccountingProgram::QuickBooks => csv_files::write_quickbooks(entries)?,
                     AccountingProgram::Datev => datev::write_batches(entries, mapping, now_ms)?,
-                    _ => return Err(Problem::unexpected(&program)),
                 });
             }
         }

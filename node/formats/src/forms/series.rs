@@ -190,13 +190,6 @@ pub fn interval_times(
     Some(times.take_while(|time| *time <= last).collect())
 }
 
-/// Records an error at `pointer` if `at_ms` is not in the future.
-pub(crate) fn check_not_past(pointer: &str, at_ms: u64, now_ms: u64, faults: &mut FieldFaults) {
-    if at_ms <= now_ms {
-        faults.add(pointer, "must be in the future");
-    }
-}
-
 /// Formats a timestamp as local time for an input field: `2026-12-05T19:30`.
 #[must_use]
 pub fn format_local_minute(at_ms: u64, zone: &TimeZone) -> String {

@@ -229,19 +229,6 @@ impl TermsForm {
         }
     }
 
-    /// Returns these terms with the unset refund policy, ticket limit and timeouts taken from `others`.
-    #[must_use]
-    pub(crate) fn with_defaults_from(&self, others: &Self) -> Self {
-        Self {
-            refund_policy: self.refund_policy.or(others.refund_policy),
-            ticket_limit: self.ticket_limit.or(others.ticket_limit),
-            hold_minutes: self.hold_minutes.or(others.hold_minutes),
-            extension_minutes: self.extension_minutes.or(others.extension_minutes),
-            payment_minutes: self.payment_minutes.or(others.payment_minutes),
-            ..self.clone()
-        }
-    }
-
     /// Validates the terms and builds an offer, adding errors to `faults`. The ticket limit and timeouts
     /// default to the settings in `selling`.
     pub fn to_offer(

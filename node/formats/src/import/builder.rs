@@ -20,9 +20,9 @@ use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{AccountId, EventId, HallId, PerformanceId, VenueId};
 use marquee_search::fold::fold;
 use marquee_state::catalog::cache::EventScope;
-use marquee_state::catalog::entity::{EventDetails, Schedule};
+use marquee_state::catalog::entity::EventDetails;
 use marquee_state::catalog::seat_map::SeatColumns;
-use marquee_state::catalog::validation::{self, FieldFault, FieldFaults};
+use marquee_state::catalog::validation::{self};
 use marquee_state::catalog::{EntityKind, SeatMap};
 use marquee_state::organizations::OrganizationId;
 use marquee_state::quoted::{MESSAGE_BYTES_MAX, QuotedText, abbreviate};
@@ -31,9 +31,7 @@ use marquee_state::sanitize::normalize_to_ascii;
 use super::check::{CheckedEvent, CheckedHall, CheckedImport, CheckedVenue};
 use super::diagnostic::{DIAGNOSTICS_MAX, Diagnostic};
 use super::images::ImportedItem;
-use super::patch::{PriceScope, TermsPatch};
 use super::upload::{UPLOAD_ITEMS_MAX, UploadScope};
-use crate::forms::TermsForm;
 use crate::{datetime, pretix};
 
 /// Maximum length of a performance key, in characters.
@@ -84,8 +82,6 @@ pub(crate) struct ParsedPerformance {
     pub on_sale_days: Option<u32>,
     /// Time at which the sale begins. Takes precedence over `on_sale_days`.
     pub on_sale_from: Option<String>,
-    /// Sale terms.
-    pub terms: TermsForm,
 }
 
 /// An existing performance that has one of the owner's keys.
@@ -542,27 +538,6 @@ impl<'k> ImportBuilder<'k> {
     #[must_use]
     pub(crate) fn seat_map(&self, hall: usize) -> &SeatMap {
         &self.checked.halls[hall].map
-    }
-
-    /// Returns the ids of an event and a hall if both exist, with the replica that has them.
-    pub(crate) fn stored_ids(&self, event: usize, hall: usize) -> Option<(&Replica, EventId, HallId)> {
-        Some((
-            self.reader.replica,
-            self.checked.events.get(event)?.known?,
-            self.checked.halls.get(hall)?.known?,
-        ))
-    }
-
-    /// Validates and adds a performance.
-    ///
-    /// # Errors
-    /// Returns all its errors, with field pointers such as `/starts_at` or `/prices/0/amount`.
-    pub(crate) fn add_performance(&mut self, wanted: ParsedPerformance) -> Result<(), Vec<FieldFault>> {
-        let mut patch = TermsPatch::from_form(&wanted.terms, PriceScope::WholeTable);
-        let mut faults = FieldFaults::default();
-        wanted.terms.to_offer(Schedule::PLACEHOLDER, None, self.reader.selling, &mut faults);
-        patch.add_faults(faults);
-        self.add_patch(wanted, Arc::new(patch))
     }
 
     /// Returns the validated contents of the file.

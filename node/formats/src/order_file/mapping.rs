@@ -28,7 +28,7 @@ const CHOICES_MAX: usize = 500;
 pub(super) const CELL_BYTES_MAX: usize = 120;
 
 /// The seller's targets by kind and value. An empty target leaves the value's rows out.
-pub type ChosenTargets = BTreeMap<ImportValueKind, BTreeMap<String, String>>;
+pub(crate) type ChosenTargets = BTreeMap<ImportValueKind, BTreeMap<String, String>>;
 
 /// The property of a row that a value describes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]

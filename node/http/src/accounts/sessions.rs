@@ -3,7 +3,6 @@
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
-pub(crate) use marquee_services::accounts::authentication::email_variants;
 use marquee_services::accounts::sign_in::SessionRequest;
 use marquee_services::accounts::{Error, SessionTokens, authentication};
 use marquee_state::accounts::second_factor::OneTimeCode;

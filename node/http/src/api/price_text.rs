@@ -16,17 +16,6 @@ pub fn order_fee_notice(texts: Texts, performance: &Performance) -> Option<Strin
     is_charged.then(|| texts.with("price-note-order-fees", "fees", texts.list(&fees)))
 }
 
-/// Names the current early-bird tier and its end, in the venue's time zone.
-#[must_use]
-pub(crate) fn tier_notice(
-    texts: Texts,
-    performance: &Performance,
-    zone: &TimeZone,
-    now_ms: u64,
-) -> Option<String> {
-    describe_tier(texts, performance, &QuantityLimits::default(), zone, now_ms)
-}
-
 /// Joins [`tier_notice`] and [`order_fee_notice`] into one line, which is empty if neither applies.
 #[must_use]
 pub fn price_notice(texts: Texts, performance: &Performance, zone: &TimeZone, now_ms: u64) -> String {

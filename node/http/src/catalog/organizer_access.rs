@@ -17,7 +17,7 @@ use crate::problem::Problem;
 ///
 /// # Errors
 /// `unauthenticated` for guests; `forbidden` for accounts without the organizer role.
-pub fn catalog_writer(app: &App, caller: &Caller) -> Result<CatalogWriter, Problem> {
+pub(crate) fn catalog_writer(app: &App, caller: &Caller) -> Result<CatalogWriter, Problem> {
     let signed = caller.require(Role::Organizer)?;
     let own = Resource::Organization(OrganizationId::from_owner(signed.account));
     Ok(CatalogWriter::for_grant(&app.replica, &app.authorize(caller, Permission::EditCatalog, own)?))

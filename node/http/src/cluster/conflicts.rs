@@ -252,7 +252,6 @@ fn render_record(difference: &RecordDifference) -> Option<CatalogChange> {
         RecordDifference::Customer(id, changes) => {
             ("customer", id.to_string(), changes.iter().map(|(_change, at_ms)| *at_ms).max()?)
         }
-        _ => return None,
     };
     let name = describe_difference(difference);
     Some(CatalogChange { kind: kind.to_owned(), id, name, updated_at: format_timestamp(updated_ms) })

@@ -3,7 +3,6 @@
 use marquee_cluster::migration::progress::MoveProgress;
 use marquee_cluster::planning::Plan;
 use marquee_replication::NodeId;
-pub(crate) use marquee_services::cluster::status_types::TranslatableMessage;
 pub use marquee_services::cluster::status_types::{
     ClusterStatusBody, FeedPositionBody, GroupStatusBody, HealthFinding, HoldLimitsBody, NetworkCounters,
     NodeStatusBody, ReplicaStatusBody, TakeoverBody, VenuePlacementBody,

@@ -31,7 +31,7 @@ pub enum Caller {
 }
 
 /// The claims of a verified access token.
-pub type VerifiedClaims = Claims;
+pub(crate) type VerifiedClaims = Claims;
 
 impl Caller {
     /// Returns the caller's account.

@@ -31,7 +31,6 @@ mod path;
 mod shop;
 mod storefront;
 
-pub(crate) use access::ORGANIZATION_HEADER;
 pub(crate) use access::acting_organization;
 pub use access::{Access, ORGANIZATION_COOKIE, selected_organization};
 pub(crate) use body::parse_json;

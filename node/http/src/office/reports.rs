@@ -1,11 +1,8 @@
 //! A venue's box office report: till closings, voids and comps, takings by seller, and what resellers owe.
 
-use jiff::civil::Date;
-use jiff::tz::TimeZone;
 use marquee_compile_once::compile_once;
 use marquee_ledger::{Currency, OfficeId, OrganizationId, TillId, VenueId};
 use marquee_services::RequestContext;
-use marquee_services::office::reports::OfficeReport;
 use marquee_services::office::venue_report::{self, PeriodReport};
 pub use marquee_services::report_params::{ReportPeriod, time_of_days};
 use serde::Serialize;
@@ -19,31 +16,6 @@ use crate::{App, Problem, routes};
 
 pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::VENUE_REPORTS, routes!(read_venue_report))
-}
-
-/// A box office report with its period.
-#[derive(Debug)]
-pub(crate) struct VenueReport {
-    /// First day of the period.
-    pub from: Date,
-    /// Last day of the period.
-    pub to: Date,
-    /// The venue's time zone.
-    pub zone: TimeZone,
-    /// The figures for the period.
-    pub figures: OfficeReport,
-}
-
-impl VenueReport {
-    /// Reads a report on the venue's home node. The caller must have been authorized.
-    ///
-    /// # Errors
-    /// `invalid-query` if the period is invalid or has too many records.
-    #[compile_once]
-    pub(crate) async fn load(app: &App, venue: VenueId, period: &ReportPeriod) -> Result<Self, Problem> {
-        let PeriodReport { from, to, zone, figures, .. } = venue_report::read(app, venue, period).await?;
-        Ok(Self { from, to, zone, figures })
-    }
 }
 
 /// Box office figures for a period. Amounts are in minor units, such as cents.

@@ -17,7 +17,6 @@ use marquee_services::RequestContext;
 use marquee_services::organizations::storefronts::Shop;
 use marquee_services::search::use_cases::{self, Search};
 pub(crate) use recommendations::{FEED_RADIUS_KM_RANGE, FEED_SIZE_RANGE};
-pub(crate) use recommendations::{FeedRequest, build_feed};
 use serde::Deserialize;
 
 use self::body::{SearchOutcomeBody, SuggestionListBody};

@@ -6,8 +6,6 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::Response;
-use marquee_cluster::geo::IpPrefix;
-use marquee_ledger::AccountId;
 use marquee_search::places::{PlaceResolver, UnknownPlace};
 use marquee_services::RequestContext;
 use marquee_services::search::feed::{self, DEFAULT_RADIUS_KM, FeedOptions, Recommendations};
@@ -39,16 +37,10 @@ pub(super) fn router(app: &App) -> Routes {
     Routes::new(app).api_route(&routes::WHATS_NEXT, routes!(read_feed)).with_extension(FeedBodies::new())
 }
 
-/// Location and size of a feed.
+/// Radius and size of a feed.
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct FeedRequest {
-    /// Center the feed on this postal code.
-    #[param(ignore)]
-    pub zip: Option<String>,
-    /// Center the feed on these coordinates, such as `40.7,-74.0`.
-    #[param(ignore)]
-    pub near: Option<String>,
     /// Radius in kilometers. Defaults to 100. If nothing is on within it, it widens in steps.
     pub radius_km: Option<String>,
     /// Maximum number of items. Defaults to 20.
@@ -178,21 +170,6 @@ impl FeedBody {
         let items = feed.picked.into_iter().map(item).collect();
         Self { items, near, personal: feed.personal }
     }
-}
-
-/// Computes a feed. If the account's leader is unavailable, the feed is based on location only.
-///
-/// # Errors
-/// `invalid-query` or `unknown-zip` for invalid parameters.
-pub(crate) async fn build_feed(
-    app: &App,
-    account: Option<AccountId>,
-    ip_prefix: IpPrefix,
-    request: &FeedRequest,
-) -> Result<Recommendations, Problem> {
-    let location =
-        LocationParams { zip: request.zip.clone(), near: request.near.clone(), ..LocationParams::default() };
-    feed::recommend_for(app, account, ip_prefix, parse_options(app, request, &location)?).await
 }
 
 fn parse_options(

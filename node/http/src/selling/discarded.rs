@@ -184,7 +184,6 @@ pub(crate) fn describe_difference(difference: &RecordDifference) -> String {
             let names: Vec<&str> = changes.iter().map(|(change, _at_ms)| change.name()).collect();
             format!("These changes to customer {id} are missing: {}.", names.join(", "))
         }
-        _ => String::new(),
     }
 }
 

@@ -15,14 +15,6 @@ use marquee_texts::{FormattedTime, Language, Texts};
 use super::ticket_pdf::run_render_job;
 use crate::{Problem, kinds};
 
-/// Renders a document in its stored language, without its [`DocumentDetails`].
-///
-/// # Errors
-/// If rendering fails.
-pub(crate) async fn render_document_pdf(document: &Document) -> Result<Vec<u8>, Problem> {
-    render_with_details(document, None, false).await
-}
-
 /// Renders a document as its buyer downloads it. `is_test` adds the heading of test mode.
 ///
 /// # Errors

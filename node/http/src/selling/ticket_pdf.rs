@@ -123,36 +123,6 @@ pub(super) fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
     (headers, bytes).into_response()
 }
 
-/// Like [`tickets_pdf_response`], but returns the PDF's bytes, or `None` if there is no such ticket.
-///
-/// # Errors
-/// If rendering fails.
-pub(crate) async fn render_tickets_pdf(
-    app: &App,
-    order: &Order,
-    only: Option<u8>,
-    asker: &CallerCredentials,
-    paper: PaperFormat,
-    texts: Texts,
-) -> Result<Option<Vec<u8>>, Problem> {
-    render_orders_pdf(app, std::slice::from_ref(order), only, asker, paper, texts).await
-}
-
-/// Like [`render_tickets_pdf`], for several orders of one seller.
-///
-/// # Errors
-/// If rendering fails.
-pub(crate) async fn render_orders_pdf(
-    app: &App,
-    orders: &[Order],
-    only: Option<u8>,
-    asker: &CallerCredentials,
-    paper: PaperFormat,
-    texts: Texts,
-) -> Result<Option<Vec<u8>>, Problem> {
-    render_on_paper(app, orders, only, asker, Paper { format: paper, is_local: false }, texts).await
-}
-
 /// Like [`render_orders_pdf`], with two tickets per page of the paper that is usual in the venue's country.
 ///
 /// # Errors

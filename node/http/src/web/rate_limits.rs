@@ -21,7 +21,6 @@ pub(crate) use self::allowances::Allowance;
 pub(crate) use self::buckets::RemainingQuota;
 pub use self::buckets::TokenBuckets;
 pub use self::sharing::UsageExchange;
-use crate::extract::Caller;
 use crate::kinds;
 use crate::problem::Problem;
 use crate::web::body_budget::{BodyBudget, BodyReservation};
@@ -223,13 +222,6 @@ impl RateLimiter {
     /// `rate-limited` after too many joins from the network.
     pub(crate) fn count_queue_join(&self, address: IpAddr) -> Result<(), Problem> {
         self.take_tokens(SharedLimit::QueueJoins, ClientNetwork::from_ip(address), address, 1).map(drop)
-    }
-
-    /// Returns the network whose seat limits and quotas apply to the caller, or `None` if the caller is exempt.
-    /// Accounts with a role are exempt because they sell on behalf of others, at a counter or in a call
-    /// center.
-    pub(crate) fn buyer_network(&self, caller: &Caller, address: IpAddr) -> Option<ClientNetwork> {
-        marquee_services::access::buyer_network(caller.optional_account(), self.limited_network(address))
     }
 
     /// Returns the network of an IP address, or `None` if it is exempt from the limits.

@@ -8,7 +8,6 @@ use jiff::Timestamp;
 use marquee_services::RequestContext;
 use marquee_services::organizations::credentials::CredentialCreator;
 use marquee_services::webhooks::WebhookEndpoints;
-pub(crate) use marquee_services::webhooks::use_cases::parse_event_types;
 use marquee_services::webhooks::use_cases::{self, AttributedEndpoint};
 pub use marquee_services::webhooks::use_cases::{allowed_destinations, parse_endpoint_id};
 use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
@@ -214,10 +213,6 @@ pub(crate) fn organization_webhooks<'a>(
 ) -> Result<WebhookEndpoints<'a>, Problem> {
     use_cases::require_enabled(app)?;
     Ok(WebhookEndpoints::for_account(&app.replica, grant.organization.owner()))
-}
-
-pub(crate) fn validate_url(app: &App, url: &str) -> Result<String, Problem> {
-    use_cases::validate_url(app, url)
 }
 
 /// List webhook endpoints

@@ -130,7 +130,6 @@ impl EmailComposer for MessageComposer {
                 }
                 // Its e-mail is a separate owner notice.
                 DecodedSubject::PaymentProblem(_) => return Ok(None),
-                _ => return Ok(None),
             };
             match about {
                 MessageSubject::Order { order, notice: OrderNotice::Ticket { ticket, what } } => {
@@ -247,7 +246,6 @@ impl MessageComposer {
             ExtendedSubject::BoxOffice(venue, notice) => {
                 self.compose_box_office_notice(texts, *venue, *notice)
             }
-            _ => return Err(Problem::unexpected(&draft.about)),
         };
         content.map(|content| self.render_email(draft.id, &draft.to, content, Vec::new())).transpose()
     }

@@ -65,7 +65,6 @@ fn audience_label(texts: Texts, audience: Audience) -> String {
         Audience::Adults => "search-for-adults",
         Audience::AdultsOnly => "search-for-adults-only",
         Audience::Children => "search-for-children",
-        _unknown => return audience.to_string(),
     };
     texts.t(key).into_owned()
 }

@@ -99,6 +99,5 @@ mod tests;
 
 pub use client::{Client, ClientOptions};
 pub(crate) use faults::Faults;
-pub(crate) use server::StartError;
 pub use server::{SandboxOptions, Server, WebhookTarget};
 pub use settings::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET, Delays, Limits};

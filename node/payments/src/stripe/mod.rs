@@ -61,8 +61,6 @@ mod wire;
 
 pub use amount::{amount_step, check_price, minimum_charge};
 pub use permissions::KeyCheck;
-pub(crate) use permissions::MissingPermission;
-pub(crate) use rehearsal::RehearsalError;
 pub use rehearsal::{Rehearsal, RehearsalStep};
 
 #[cfg(test)]

@@ -20,7 +20,6 @@ pub use extended_conditions::{ExtendedCondition, ExtendedConditionKind};
 pub use health_checks::rule_finding;
 pub use quorums::check_removal;
 pub use removal_loss::{UnreplicatedSales, find_unreplicated_sales};
-pub(crate) use self_repair::RepairEntryBody;
 pub use self_repair::{RepairBody, read_repair, set_repair_paused};
 pub use status_collection::{
     DETECTION_TIME, LEADER_TIMEOUT, box_office_findings, check_group_commits, collect_cluster_status,

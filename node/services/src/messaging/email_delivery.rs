@@ -404,7 +404,6 @@ async fn send_email(
     let rendering = match message {
         StoredMessage::Base(base) => composer.compose_with_sender(base),
         StoredMessage::Extended(extended) => composer.compose_extended(&extended.draft),
-        _ => return retry_or_give_up(message, now_ms, UNKNOWN_KIND_REASON.to_owned()),
     };
     let composed = match rendering.await {
         Ok(Some((email, sender_name))) => post.send_as(&email, sender_name.as_deref()).await,
@@ -636,7 +635,7 @@ mod tests {
                 .snapshot()
                 .unwrap()
                 .messages()
-                .due_messages(replica.now_ms(), READ_BATCH_SIZE)
+                .due_emails(replica.now_ms(), READ_BATCH_SIZE)
                 .unwrap()
                 .0
                 .is_empty()
@@ -672,7 +671,7 @@ mod tests {
             .await
             .unwrap();
         let (due, _next_ms) =
-            replica.snapshot().unwrap().messages().due_messages(replica.now_ms(), READ_BATCH_SIZE).unwrap();
+            replica.snapshot().unwrap().messages().due_emails(replica.now_ms(), READ_BATCH_SIZE).unwrap();
         assert_eq!((catcher.messages().len(), due.len()), (1, 1));
     }
 
@@ -768,7 +767,8 @@ mod tests {
         // The server stops after 100 attempts, so the test fails unless most of the backlog is skipped.
         let (server, slot) = (MockSmtpServer::start(100).await, Arc::<MessageSignal>::default());
         let (first, _next_ms) =
-            replica.snapshot().unwrap().messages().due_messages(u64::MAX >> 2, 500).unwrap();
+            replica.snapshot().unwrap().messages().due_emails(u64::MAX >> 2, 500).unwrap();
+        let first: Vec<_> = first.into_iter().filter_map(StoredMessage::into_base).collect();
         let sends = tokio::spawn(run_email_worker(
             replica.clone(),
             test_mailer(server.url),

@@ -163,7 +163,7 @@ impl From<AssignmentError> for Problem {
             AssignmentError::StillOpening | AssignmentError::WaitingRoom => {
                 Self::new(kinds::BOX_OFFICE_BUSY).detail(detail)
             }
-            AssignmentError::AtOtherOffice(_) | AssignmentError::TooMany | AssignmentError::NoRegion | _ => {
+            AssignmentError::AtOtherOffice(_) | AssignmentError::TooMany | AssignmentError::NoRegion => {
                 Self::new(kinds::CLUSTER_REFUSES).detail(detail)
             }
         }

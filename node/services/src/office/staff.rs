@@ -152,11 +152,3 @@ pub fn office_venue(replica: &Replica, office: OfficeId) -> Option<Arc<Venue>> {
 pub fn is_office_manager(replica: &Replica, claims: &Claims, venue: &Venue) -> bool {
     access::is_allowed(replica, claims, Permission::ManageBoxOffice, Resource::Venue(venue.id))
 }
-
-/// Returns whether an account is an operator or the organizer who created the venue. It ignores teams and
-/// security policies, so use [`is_office_manager`] instead.
-#[must_use]
-pub(crate) fn may_manage_offices(claims: &Claims, venue: &Venue) -> bool {
-    claims.roles.contains(Role::Operator)
-        || (claims.roles.contains(Role::Organizer) && venue.stamp.owner == claims.account)
-}

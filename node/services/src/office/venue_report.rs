@@ -45,7 +45,7 @@ pub async fn load(
 }
 
 #[compile_once]
-pub async fn read(
+async fn read(
     node: &dyn NodeServices,
     venue: VenueId,
     period: &ReportPeriod,

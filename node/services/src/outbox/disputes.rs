@@ -17,11 +17,6 @@ use crate::messaging::queueing::{account_contact, is_feature_level_error, queue_
 use crate::organizations::recipients;
 
 impl Outbox {
-    /// Enables dispute and refund e-mails to organizers.
-    pub(crate) fn enable_dispute_emails(&self) {
-        self.0.writes.store(true, Ordering::Relaxed);
-    }
-
     /// Queues a dispute e-mail to the order's organizer. Returns `false` if this must be retried.
     pub(super) async fn notify_organizer(&self, order: OrderId, name: &str, act: GatewayRefundState) -> bool {
         // A lost dispute can still be won, so each outcome has its own message id. Earlier releases used stage 1

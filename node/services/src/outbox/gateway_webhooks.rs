@@ -48,20 +48,6 @@ pub enum GatewayWebhookError {
 }
 
 impl Outbox {
-    /// Processes a gateway's webhook delivery. Returns once the ledger has each event, or has a charge task that
-    /// will report it.
-    ///
-    /// # Errors
-    /// If the delivery is invalid, in which case none of it was used, or if it must be redelivered.
-    pub(crate) async fn handle_webhook(
-        &self,
-        gateway: &str,
-        headers: &HeaderMap,
-        body: &[u8],
-    ) -> Result<(), GatewayWebhookError> {
-        self.handle_delivery(gateway, headers, body).await.map(drop)
-    }
-
     /// Like [`handle_webhook`](Self::handle_webhook), and returns the payout accounts that the delivery reports as
     /// ready although their organizations do not. The caller must store them.
     ///

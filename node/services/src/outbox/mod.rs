@@ -109,7 +109,6 @@ use notifications::NotificationTask;
 pub(crate) use payout_import::PayoutImportStatus;
 pub(crate) use pending_email_changes::{apply_email_changes, store_email_change};
 pub(crate) use pending_erasures::store_pending_erasure;
-pub(crate) use reconciliation::{Discrepancy, ReconciliationPage};
 pub use reconciliation::{DiscrepancyKind, LegacyFinding};
 pub use settlement::{ComparisonError, GatewayComparison, GatewayDifference};
 pub use task_channel::TaskChannel;
@@ -317,6 +316,7 @@ impl Outbox {
 
     /// Returns the number of running tasks.
     #[must_use]
+    #[cfg(test)]
     pub(crate) fn running_tasks(&self) -> usize {
         self.0.under_way.load(Ordering::Relaxed)
     }

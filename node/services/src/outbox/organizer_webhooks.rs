@@ -182,7 +182,6 @@ fn event_from_payment(order: &Order, position: u32, payment: PaymentEvent) -> Op
         PaymentEventKind::Recorded(_value_date) => ExtendedEventType::PaymentRecorded,
         PaymentEventKind::Ended => ExtendedEventType::BookingExpired,
         PaymentEventKind::Reversed => ExtendedEventType::PaymentReversed,
-        _unknown => return None,
     };
     let id = DeliveryId::from_cause(&[
         &order.id.0.to_be_bytes(),

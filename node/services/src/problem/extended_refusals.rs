@@ -65,7 +65,6 @@ impl From<BasketRefusal> for Problem {
                 about_hold(Self::invalid("/holds", "must list each hold once"), hold)
             }
             BasketRefusal::PaidSeparately(hold) => about_hold(Self::new(kinds::PAID_SEPARATELY), hold),
-            _ => Self::unexpected(&refusal),
         }
     }
 }
@@ -79,7 +78,6 @@ impl From<CustomerRefusal> for Problem {
             }
             CustomerRefusal::InvalidText => Self::invalid("", &refusal.to_string()),
             CustomerRefusal::NoPendingEmail => Self::new(kinds::EMAIL_CHANGE_ENDED),
-            _ => Self::unexpected(&refusal),
         }
     }
 }
@@ -99,7 +97,6 @@ impl From<StatementRefusal> for Problem {
             StatementRefusal::InvalidValueDate => Self::invalid("/value_date", &refusal.to_string()),
             StatementRefusal::UnknownReference => Self::not_found("statement entry"),
             StatementRefusal::ReferenceInUse => Self::new(kinds::REFERENCE_IN_USE),
-            _ => Self::unexpected(&refusal),
         }
     }
 }

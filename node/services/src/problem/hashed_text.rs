@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn problem_details_are_reworded() {
-        let detail = Problem::from(Refusal::Invalid("a hold lasts for some time".to_owned())).words();
+        let detail = Problem::from(Refusal::Invalid("a hold lasts for some time".to_owned())).message();
         assert!(detail.starts_with("The hold duration must be greater than zero."), "{detail}");
     }
 }

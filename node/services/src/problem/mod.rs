@@ -190,12 +190,6 @@ impl Problem {
         Self::new(kinds::HOLD_LAPSED)
     }
 
-    /// Creates the problem for a hold request without a token or account.
-    #[must_use]
-    pub(crate) fn hold_token_needed() -> Self {
-        Self::new(kinds::HOLD_TOKEN_NEEDED)
-    }
-
     /// The time after which a client may repeat a request that was shed.
     pub(crate) const OVERLOAD_RETRY_SECONDS: u64 = 3;
 

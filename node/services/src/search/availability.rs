@@ -95,34 +95,6 @@ impl PerformanceFilter {
     }
 }
 
-/// Returns the lowest starting price of a performance and of those of its event in the venue's other halls at that time.
-#[must_use]
-pub(crate) fn lowest_price_at_start(
-    catalog: &CatalogIndex,
-    performance: &Performance,
-    now_ms: u64,
-) -> Option<i64> {
-    let start_ms = performance.schedule.starts_at_ms;
-    catalog
-        .showtimes_at(performance.event, performance.venue, start_ms)
-        .take_while(|shown| shown.schedule.starts_at_ms == start_ms)
-        .filter(|shown| {
-            shown.status == PerformanceStatus::Scheduled && shown.sale.currency == performance.sale.currency
-        })
-        .filter_map(|shown| Some(catalog.with_open_tiers(shown).price_range(now_ms)?.0))
-        .min()
-}
-
-/// Finds the performance of an indexed event and venue that starts at `start`.
-#[must_use]
-pub(crate) fn find_performance_by_start(
-    catalog: &CatalogIndex,
-    key: DocumentKey,
-    start: Timestamp,
-) -> Option<&Arc<Performance>> {
-    performances_at(catalog, key, start).next()
-}
-
 fn performances_at(
     catalog: &CatalogIndex,
     key: DocumentKey,

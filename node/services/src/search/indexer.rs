@@ -45,21 +45,6 @@ const VENUE_BATCH_SIZE: usize = 4;
 /// A source of the current time, in Unix milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
-/// Indexes catalog changes until `stopping` is canceled.
-pub(crate) async fn run_indexer(finder: Arc<SearchService>, clock: Clock, stopping: CancellationToken) {
-    run_supervised_indexer(&Workers::default(), finder, clock, stopping).await;
-}
-
-/// Like [`run_indexer`], and reports the indexer's health to a node's `workers`.
-pub(crate) async fn run_supervised_indexer(
-    workers: &Workers,
-    finder: Arc<SearchService>,
-    clock: Clock,
-    stopping: CancellationToken,
-) {
-    run_yielding_indexer(workers, &LoadShedder::default(), finder, clock, stopping).await;
-}
-
 /// Like [`run_supervised_indexer`], and indexes less often while `load` sheds background work.
 pub async fn run_yielding_indexer(
     workers: &Workers,

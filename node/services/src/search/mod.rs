@@ -278,7 +278,7 @@ impl SearchService {
             let found = self.run_search(move |index| index.feed_candidates(&interests, None)).await;
             found.ok_or(SearchError::Stopping)?.map_err(SearchError::Index)
         };
-        self.nearby.get_or_find_for(preferences, spot, limit, commits, find).await
+        self.nearby.get_or_find(preferences, spot, limit, commits, find).await
     }
 
     /// Runs a search on a blocking thread. Returns `None` if the node is shutting down.

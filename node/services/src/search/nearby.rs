@@ -129,17 +129,7 @@ impl NearbyCache {
     ///
     /// # Errors
     /// The error from `find`, shared by all waiting callers.
-    pub(crate) async fn get_or_find<E: Send + Sync + 'static>(
-        &self,
-        spot: Option<GridCell>,
-        limit: usize,
-        commits: u64,
-        find: impl Future<Output = Result<Vec<Candidate>, E>>,
-    ) -> Result<Arc<Vec<Candidate>>, Arc<E>> {
-        self.get_or_find_for(Preferences::default(), spot, limit, commits, find).await
-    }
-
-    pub(super) async fn get_or_find_for<E: Send + Sync + 'static>(
+    pub(super) async fn get_or_find<E: Send + Sync + 'static>(
         &self,
         preferences: Preferences,
         spot: Option<GridCell>,
@@ -217,7 +207,7 @@ mod tests {
                 Ok::<_, Infallible>(Vec::new())
             };
             let before = found.load(Ordering::Relaxed);
-            assert!(nearby.get_or_find(Some(spot), 20, commits, find).await.is_ok());
+            assert!(nearby.get_or_find(Preferences::default(), Some(spot), 20, commits, find).await.is_ok());
             found.load(Ordering::Relaxed) > before
         };
         let (new_york, fiji) = (grid_cell(40.71, -74.0, 100.0), grid_cell(-17.7, 179.9, 100.0));

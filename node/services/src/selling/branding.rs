@@ -5,7 +5,6 @@
 use std::sync::Arc;
 
 use marquee_ledger::OrganizationId;
-use marquee_state::catalog::entity::Event;
 use marquee_state::catalog::presentation::{CatalogImage, ImageHash};
 use marquee_state::organizations::{Capability, Organization, OrganizationProfile};
 
@@ -15,14 +14,6 @@ use crate::branding::{Color, Palette};
 
 /// The largest width and height at which a logo is displayed, in CSS pixels.
 const LOGO_BOX: (u32, u32) = (160, 48);
-
-/// The seller of an event, as buyers see it.
-pub(crate) struct SellerPresentation {
-    /// The organization's name, or else `cluster.seller.name`, which may be empty.
-    pub name: String,
-    /// `None` if the organization has no profile.
-    pub brand: Option<Brand>,
-}
 
 /// The public profile of an organization.
 pub struct Brand(Arc<Organization>);
@@ -39,15 +30,6 @@ pub struct Logo {
 }
 
 impl SalesService {
-    /// Returns the presentation of an event's seller.
-    #[must_use]
-    pub(crate) fn seller_presentation(&self, event: &Event) -> SellerPresentation {
-        let brand = self.brand(OrganizationId::from_owner(event.stamp.owner));
-        let settings = self.0.settings.load();
-        let name = brand.as_ref().map_or(settings.seller.as_str(), Brand::name).to_owned();
-        SellerPresentation { name, brand }
-    }
-
     /// Returns an approved organization's public profile. A name alone is public only after a sign-up or with a
     /// connected account, because an organizer's own organization is named after the person by default.
     #[must_use]

@@ -79,7 +79,7 @@ pub mod wallets;
 mod without_gateway;
 
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
@@ -451,17 +451,6 @@ impl SalesService {
             });
         }
         Ok(all)
-    }
-
-    /// Returns those of the performances that are sold out for the public; see [`Replica::public_availability`].
-    ///
-    /// # Errors
-    /// Never. If storage fails, the leader's last report is used.
-    pub(crate) fn sold_out_performances(
-        &self,
-        ids: impl IntoIterator<Item = PerformanceId>,
-    ) -> Result<BTreeSet<PerformanceId>, Failure> {
-        Ok(ids.into_iter().filter(|id| self.public_availability(*id).is_sold_out()).collect())
     }
 
     /// Returns [`Replica::public_availability`] at the current time, which is unknown for an unknown performance.

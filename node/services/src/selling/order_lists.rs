@@ -151,21 +151,6 @@ impl SalesService {
             }
         }
     }
-
-    /// Like [`list_account_orders`](Self::list_account_orders), but fails if an order is unavailable.
-    pub(super) async fn all_account_orders(
-        &self,
-        account: AccountId,
-        filter: OrderFilter,
-        before: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Vec<OrderWithReceipt>, Failure> {
-        let page = self.list_account_orders(account, filter, before, limit).await?;
-        let Some(id) = page.unavailable.first() else { return Ok(page.orders) };
-        let replica = &self.0.replica;
-        let group = replica.context().owning_group(Partition::Venue(id.partition()), replica.id());
-        Err(Failure::NotHome { group, home: None })
-    }
 }
 
 #[cfg(test)]

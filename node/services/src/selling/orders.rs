@@ -6,7 +6,6 @@ use marquee_cluster::queries::orders::OrderByNumberQuery;
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::command::{BuyerChange, Cancellation, CancellingParty};
-use marquee_ledger::commerce::PurchaseView;
 use marquee_ledger::journal::ChainLink;
 use marquee_ledger::order::{Buyer, OrderStatus, PaymentStatus};
 use marquee_ledger::rules::{Action, Party, Prohibition};
@@ -269,15 +268,4 @@ fn is_payment_processing(status: OrderStatus, payment: &PaymentStatus) -> bool {
         | OrderStatus::Unfulfilled
         | OrderStatus::Cancelled => false,
     }
-}
-
-/// Returns the refund, in minor units, if the buyer cancels every ticket that they may cancel at `now_ms`. It
-/// assumes that no ticket was used for entry, and ignores the purchase; see [`SalesService::purchase_view`].
-#[must_use]
-pub(crate) fn refund_if_cancelled(order: &Order, now_ms: u64) -> i64 {
-    let Ok(purchase) =
-        PurchaseView::new::<std::convert::Infallible>(order, marquee_ledger::levels::TRANSACTIONS, || {
-            Ok(None)
-        });
-    purchase.cancellation_refund(&order.cancellable_by_buyer(&[], now_ms), CancellingParty::Buyer, now_ms)
 }

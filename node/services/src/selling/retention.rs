@@ -74,12 +74,6 @@ pub struct RetentionSchedule {
     deferred: BTreeSet<(u64, OrderId)>,
 }
 
-/// Like [`run_incremental_retention_worker`], but rebuilds the schedule in every round.
-pub(crate) async fn run_retention_worker(replica: Replica, periods: Retention) {
-    let worker = replica.register_worker("retention");
-    worker.run_on_leader(|| run_rounds(&worker, &replica, periods, RetentionSchedule::default())).await;
-}
-
 /// Applies the retention periods whenever this node is the group's leader. Runs until the replica closes.
 #[compile_once]
 pub async fn run_incremental_retention_worker(

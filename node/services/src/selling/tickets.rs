@@ -1,15 +1,12 @@
 //! Ticket codes and transfers.
 
 use marquee_cluster::admission::is_order_trusted;
-use marquee_cluster::replica::Failure;
 use marquee_ledger::command::Secret;
 use marquee_ledger::order::Buyer;
-use marquee_ledger::{AccountId, Command, Order, OrderId, Outcome, RequestKey, TicketId};
+use marquee_ledger::{AccountId, Command, Order, Outcome, RequestKey, TicketId};
 use marquee_state::catalog::entity::Performance;
 
 use super::codes::TicketClaims;
-use super::order_lists::OrderFilter;
-use super::orders::OrderWithReceipt;
 use super::permissions::CallerCredentials;
 use super::{SalesError, SalesService, unexpected_outcome};
 
@@ -99,47 +96,6 @@ impl SalesService {
         let outcome = self.submit(key, command).await?;
         let Outcome::Transferred { .. } = outcome else { return Err(unexpected_outcome(&outcome)) };
         Ok(())
-    }
-
-    /// Returns up to `limit` orders with tickets transferred to an account, before the cursor `before`,
-    /// newest first.
-    ///
-    /// # Errors
-    /// If a group does not respond.
-    pub(crate) async fn orders_transferred_to(
-        &self,
-        account: AccountId,
-        before: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Vec<OrderWithReceipt>, Failure> {
-        self.all_account_orders(account, OrderFilter::Received, before, limit).await
-    }
-
-    /// Returns up to `limit` orders that an account placed, before the cursor `before`, newest first.
-    ///
-    /// # Errors
-    /// If a group does not respond.
-    pub(crate) async fn orders_bought_by(
-        &self,
-        account: AccountId,
-        before: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Vec<OrderWithReceipt>, Failure> {
-        self.all_account_orders(account, OrderFilter::Bought, before, limit).await
-    }
-
-    /// Returns up to `limit` orders that an account placed or received tickets from, before the cursor
-    /// `before`, newest first.
-    ///
-    /// # Errors
-    /// If a group does not respond.
-    pub(crate) async fn orders_involving(
-        &self,
-        account: AccountId,
-        before: Option<OrderId>,
-        limit: usize,
-    ) -> Result<Vec<OrderWithReceipt>, Failure> {
-        self.all_account_orders(account, OrderFilter::Any, before, limit).await
     }
 }
 

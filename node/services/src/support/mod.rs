@@ -24,7 +24,7 @@ use marquee_cluster::replica::{Failure, Replica};
 use marquee_compile_once::compile_once;
 use marquee_ledger::{AccountId, ConversationId, OrderId, RequestKey};
 use marquee_replication::GroupId;
-use marquee_state::accounts::{Claims, EmailAddress, Role, Roles};
+use marquee_state::accounts::{Claims, EmailAddress, Role};
 use marquee_state::directory::SHARD_COUNT;
 use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use marquee_state::partition::Partition;
@@ -82,16 +82,6 @@ pub enum AgentScope {
 }
 
 impl AgentScope {
-    /// Returns the scope that these roles grant without a membership, or `None` if the account is not an agent.
-    #[must_use]
-    pub(crate) fn from_roles(account: AccountId, roles: Roles) -> Option<Self> {
-        if roles.may_act_as(Role::Support) {
-            Some(Self::All)
-        } else {
-            roles.may_act_as(Role::Organizer).then_some(Self::Own(account))
-        }
-    }
-
     /// Returns the caller's scope. For a member, it is the first organization whose conversations they may answer.
     /// Conversations are not stored by venue, so members who are limited to venues have none.
     #[must_use]

@@ -54,7 +54,6 @@ impl ArchiveStore {
             ArchiveKey::Replicated(digits) => {
                 KeyFile::parse("cluster.archive.key_file".into(), digits.expose())?
             }
-            _ => return Err(invalid(&"this kind of key is not supported")),
         });
         let location = if let Some((bucket, prefix)) = settings.bucket() {
             let prefix = Path::parse(prefix).map_err(|error| invalid(&error))?;

@@ -106,7 +106,7 @@ impl<'a> Delegation<'a> {
             Some(OrderReply::Failed { reason, retry_in_seconds }) => {
                 (reason, Duration::from_secs(retry_in_seconds))
             }
-            Some(_) | None => (
+            None => (
                 format!("{peer} does not respond, needs an upgrade, or has neither http.acme nor http.tls"),
                 RETRY_DELAY,
             ),

@@ -41,7 +41,6 @@ pub mod user_agent;
 
 pub use command::{Change, Command, Outcome, Refusal};
 pub use email::{EmailAddress, shard_of};
-pub(crate) use email_state::EmailState;
 pub use entity::{Account, Session};
 pub use follows::{Follow, FollowTarget, Performer};
 pub use part::Accounts;
@@ -50,7 +49,6 @@ pub use personal_data::{PersonName, ZipCode};
 pub use refresh_token::RefreshToken;
 pub use revocations::Revocations;
 pub use roles::{Role, Roles};
-pub(crate) use tables::PendingDeletion;
 pub use tables::{OperatorCache, Snapshot};
 pub use tokens::{AccessTokens, Claims, SessionId};
 pub use user_agent::UserAgent;

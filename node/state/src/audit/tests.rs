@@ -37,7 +37,7 @@ fn append(
     let mut context = EntryContext {
         state: &write,
         at: LogPosition { index: 1, now_ms },
-        level: levels::AUDIT_LOG,
+        level: levels::LATEST,
         sales: &mut NoDependencies,
         residents: &NoDependencies,
     };

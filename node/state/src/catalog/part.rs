@@ -125,13 +125,6 @@ impl Catalog {
         }
     }
 
-    /// Returns the epoch at which this group owns a venue. It is 0 for a venue that never moved, and for
-    /// entities without a venue.
-    #[must_use]
-    pub(crate) fn epoch_of(&self, owner: u32) -> u64 {
-        self.migrations.get(&owner).map_or(0, |migration| migration.epoch)
-    }
-
     /// Returns the venues that may have records here but belong to another group.
     #[must_use]
     pub fn venues_elsewhere(&self) -> BTreeSet<u32> {

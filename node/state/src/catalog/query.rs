@@ -178,12 +178,6 @@ impl CatalogIndex {
         Page { items, next: None }
     }
 
-    /// Returns the `limit` most recently announced of all the [events](Self::events) that match.
-    #[must_use]
-    pub(crate) fn newest_events(&self, filter: &EventFilter, now_ms: u64, limit: usize) -> Vec<ListedEvent> {
-        self.newest_events_of(None, filter, now_ms, limit)
-    }
-
     /// Like [`newest_events`](Self::newest_events), for one seller or for all.
     #[must_use]
     pub fn newest_events_of(
@@ -306,19 +300,6 @@ impl CatalogIndex {
         let more = fitting.len() > skip.saturating_add(limit);
         let items: Vec<_> = fitting.into_iter().skip(skip).take(limit).collect();
         Page { items, next: more.then(|| skip + limit) }
-    }
-
-    /// Returns up to `limit` upcoming events of one kind at a venue, ordered by their next performance.
-    #[must_use]
-    pub(crate) fn upcoming_events_at(
-        &self,
-        venue: VenueId,
-        kind: EventKind,
-        now_ms: u64,
-        limit: usize,
-    ) -> Vec<ListedEvent> {
-        let filter = EventFilter { kind: Some(kind), venue: Some(venue), ..EventFilter::default() };
-        self.events(&filter, None, now_ms, limit).items
     }
 
     fn starts_between(

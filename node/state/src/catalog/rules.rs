@@ -199,15 +199,6 @@ impl TermsOfSale {
         self.all_rules().into_iter().chain(hidden).filter(|change| !change.is_removal()).collect()
     }
 
-    /// Returns the changes that give a new performance in `currency` the same rules. Rules with amounts in another
-    /// currency are left out.
-    #[must_use]
-    pub(crate) fn rule_changes_in(&self, currency: Currency) -> Vec<RuleChange> {
-        let mut changes = self.rule_changes();
-        changes.retain(|change| currency == self.currency || change.field_with_amounts().is_none());
-        changes
-    }
-
     /// Applies changes in order, and inherits `venue_tax` unless the performance has its own tax.
     pub fn change_rules<'c>(
         &mut self,

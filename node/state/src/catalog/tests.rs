@@ -242,7 +242,7 @@ fn current_listed_events_omit_only_finished_ones() {
     fixture.copy.publish([Change::Performance(long)]);
     let catalog = fixture.copy.read();
     let listed = |hours: u64| -> Vec<EventId> {
-        catalog.current_listed_events(NOW_MS + hours * HOUR_MS).map(|event| event.id).collect()
+        catalog.current_listed_events_of(None, NOW_MS + hours * HOUR_MS).map(|event| event.id).collect()
     };
     assert_eq!(listed(0), [concert, announced, exhibition]);
     assert_eq!(listed(400), [announced, exhibition]);

@@ -25,6 +25,11 @@ use crate::messages::command::SendResult;
 use crate::messages::{MessageSubject, Topic};
 use crate::{accounts, directory, messages};
 
+const ORDER_RESTORE: Level = Level(1);
+const SUPPORT_CONVERSATIONS: Level = Level(5);
+const GATEWAY_REFUNDS: Level = Level(5);
+const SEAT_MAP_VIEWS: Level = Level(6);
+
 /// The highest level that the reference functions know.
 const REFERENCE_LEVEL_MAX: Level = Level(8);
 

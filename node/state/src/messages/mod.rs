@@ -52,7 +52,6 @@ pub mod waitlist_notice;
 pub use announcements::{Announcement, AnnouncementContent};
 pub use command::{Change, Command, DeliveryFeedback, Outcome, Refusal};
 pub use entity::{HeldTickets, Message, MessageDraft, MessageId, MessageStatus, MessageSubject};
-pub(crate) use extended::ExtendedMessage;
 pub use extended::{
     BoxOfficeNotice, ExtendedCommand, ExtendedDraft, ExtendedOutcome, ExtendedRefusal, ExtendedResult,
     ExtendedSubject, HostNotice,

@@ -87,7 +87,9 @@ impl StoredMessage {
         if let Self::Base(message) = self { Some(message) } else { None }
     }
 
-    pub(crate) fn into_base(self) -> Option<Message> {
+    /// Returns the message, unless its subject has the extended encoding.
+    #[must_use]
+    pub fn into_base(self) -> Option<Message> {
         if let Self::Base(message) = self { Some(message) } else { None }
     }
 

@@ -6,7 +6,6 @@ use std::str::FromStr;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-use super::OrganizationStatus;
 
 /// The role of a member or an API key in an organization.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
@@ -79,12 +78,6 @@ impl Permission {
                 | Self::ManageTeam
                 | Self::ViewAuditLog
         )
-    }
-
-    /// Returns whether an organization has this permission before an operator approves it.
-    #[must_use]
-    pub(crate) const fn is_part_of_setup(self) -> bool {
-        OrganizationStatus::Pending.allows(self.capability())
     }
 }
 

@@ -213,7 +213,7 @@ impl Group {
     /// Counts the e-mails and webhook endpoints that the workers find due.
     fn due_work(&self) -> (usize, usize) {
         let (state, namespace) = (self.state.begin_read().unwrap(), self.id.table_prefix());
-        let emails = messages::Snapshot::new(&state, &namespace).due_messages(NOW_MS, 10).unwrap().0;
+        let emails = messages::Snapshot::new(&state, &namespace).due_emails(NOW_MS, 10).unwrap().0;
         (emails.len(), webhooks::Snapshot::new(&state, &namespace).endpoints_with_pending().unwrap().len())
     }
 

@@ -55,7 +55,7 @@ impl Fixture {
             now_ms: 400 * DAY_MS,
             index: 1,
             due: 0,
-            level: levels::SUPPORT_CONVERSATIONS,
+            level: levels::REMINDERS,
         }
     }
 

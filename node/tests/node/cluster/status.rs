@@ -7,12 +7,12 @@ use std::time::{Duration, SystemTime};
 use marquee_ledger::AccountId;
 use marquee_node::accounts::Role;
 use marquee_node::http::App;
-use marquee_node::http::cluster::collect_cluster_status;
 use marquee_node::http::cluster::conditions::{Condition, ConditionKind};
 use marquee_node::http::cluster::status_types::{ClusterStatusBody, HealthFinding};
 use marquee_node::http::monitor::record_backup;
 use marquee_node::payments::sandbox::DEFAULT_API_KEY;
 use marquee_replication::{GroupId, NodeId};
+use marquee_services::cluster::collect_cluster_status;
 use serde_json::{Value, json};
 
 use crate::cluster::administration::create_and_sign_in;

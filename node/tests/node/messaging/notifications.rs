@@ -146,10 +146,10 @@ impl ReplicaFixture {
 
     pub(crate) fn queued_recipients(&self) -> Vec<String> {
         let state = self.replica.snapshot().unwrap();
-        let (due, _next) = state.messages().due_messages(u64::MAX, 100).unwrap();
+        let (due, _next) = state.messages().due_emails(u64::MAX, 100).unwrap();
         let mut names: Vec<String> = due
             .iter()
-            .map(|message| message.draft.to.to_string().split('@').next().unwrap().to_owned())
+            .map(|message| message.recipient().to_string().split('@').next().unwrap().to_owned())
             .collect();
         names.sort();
         names

@@ -255,7 +255,7 @@ async fn wait_for_empty_queue(show: &SalesFixture) {
     wait_until(async || {
         let state = show.house.app.replica.snapshot().unwrap();
         let has_tasks = !state.ledger().unwrap().tasks(0, 1).unwrap().is_empty();
-        !has_tasks && state.messages().due_messages(u64::MAX, 1).unwrap().0.is_empty()
+        !has_tasks && state.messages().due_emails(u64::MAX, 1).unwrap().0.is_empty()
     })
     .await;
 }

@@ -4,7 +4,7 @@ use marquee_config::{AllowedEndpoints, Settings};
 use marquee_ledger::{OrderId, OrganizationId};
 use marquee_node::accounts::Role;
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
-use marquee_services::office::{read_ledger, search};
+use marquee_services::office::read_ledger;
 use serde_json::{Value, json};
 
 use crate::accounts::email_verification::{sign_in_browser, verify_email};
@@ -43,7 +43,6 @@ async fn assert_box_office_finds_only_on_request(show: &SalesFixture, unpaid: &V
     let id: OrderId = unpaid["id"].as_str().unwrap().parse().unwrap();
     let replica = &show.house.app.replica;
     let office = read_ledger(replica, |ledger| ledger.order(id)).unwrap().unwrap().performance.office();
-    assert!(search::by_number(replica, office, &id.to_string()).unwrap().unwrap().orders.is_empty());
     let token = show.bearer(ORGANIZER, &[Role::Operator]);
     let headers = [("authorization", token.as_str())];
     let path = format!("/v1/offices/{office}/bookings?q={id}");

@@ -8,10 +8,10 @@ use marquee_ledger::OrganizationId;
 use marquee_ledger::order::OrderStatus;
 use marquee_node::accounts::Role;
 use marquee_node::http::App;
-use marquee_node::http::cluster::collect_cluster_status;
 use marquee_node::payments::sandbox::{DEFAULT_API_KEY, DEFAULT_WEBHOOK_SECRET};
 use marquee_node::payments::{Secret, StandardWebhook};
 use marquee_services::accounts::signed_links::{AccountLink, LinkAction};
+use marquee_services::cluster::collect_cluster_status;
 use marquee_state::organizations::MemberRole;
 use serde_json::{Value, json};
 

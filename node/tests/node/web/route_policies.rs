@@ -38,7 +38,6 @@ fn privileged_changes_and_support_reads_are_audited() {
             Auditing::Off => route.who != AccessRule::Support && (is_read || !is_privileged),
             Auditing::Change(_) | Auditing::Import(_) => !is_read,
             Auditing::Read(_) | Auditing::Export(_) => is_read,
-            _new => false,
         };
         assert!(fits, "{route:?}");
     }
@@ -66,7 +65,6 @@ fn buyers_tills_and_doors_are_never_shed() {
                 route.method.is_safe() && !matches!(route.who, AccessRule::Holder | AccessRule::Staff)
             }
             Shedding::Browse | Shedding::SignUp | Shedding::Hold => route.who == AccessRule::Anyone,
-            _new => false,
         };
         assert!(fits, "{route:?}");
     }

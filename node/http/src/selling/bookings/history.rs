@@ -224,7 +224,6 @@ pub(super) fn render_history(
         OrderEvent::ScanUndone { ticket, gate, by } => {
             Some(scan_entry(at_ms, "scan_undone", ticket, gate, by))
         }
-        _ => None,
     });
     entries.collect()
 }

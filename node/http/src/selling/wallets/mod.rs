@@ -35,12 +35,6 @@ pub fn usable_apple_provider<'w>(app: &App, wallets: &'w Providers) -> Option<&'
     wallets.apple.as_ref().filter(|apple| timestamp_from_ms(app.now_ms()) < apple.expires_at())
 }
 
-/// Like [`usable_apple_provider`], for the providers that the node started with.
-#[must_use]
-pub(crate) fn apple_provider(app: &App) -> Option<&AppleWalletClient> {
-    usable_apple_provider(app, &app.wallets)
-}
-
 /// Returns a ticket as a `.pkpass` download.
 ///
 /// # Errors

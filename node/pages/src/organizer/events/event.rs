@@ -13,7 +13,7 @@ use marquee_http::extract::{Id, Pagination, Query, encode_cursor};
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_ledger::{EventId, HallId, PerformanceId};
 use marquee_services::organizations::storefronts::event_path;
-use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::reports::scope::RevenueScope;
 use marquee_state::catalog::Performance;
 use marquee_state::organizations::{Permission, Resource};
 use serde::Deserialize;

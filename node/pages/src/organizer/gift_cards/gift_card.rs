@@ -281,7 +281,6 @@ fn is_offered(organizer: &OrganizerContext, state: &CardState, change: CardChang
         CardChange::Correct => state.is_funded(),
         CardChange::PayOut => state.payable() > 0,
         CardChange::Replace | CardChange::WriteOff => true,
-        _unknown => false,
     };
     let context = organizer.context();
     let is_allowed = |seller| {

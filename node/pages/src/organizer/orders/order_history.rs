@@ -119,7 +119,6 @@ impl<'o> OrderHistory<'o> {
                 self.with_seat("org-history-undo", ticket),
                 &[self.staff_name(by)],
             )),
-            _ => None,
         }
     }
 

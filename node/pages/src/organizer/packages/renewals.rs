@@ -213,7 +213,7 @@ fn added_date_rows(row: &Subscriber) -> Vec<AddedDateRow> {
             AddedDateStatus::Kept(_) => ("kept", None),
             AddedDateStatus::Reserved => ("reserved", None),
             AddedDateStatus::Booked(order) => ("booked", Some(*order)),
-            AddedDateStatus::Released | _ => ("released", None),
+            AddedDateStatus::Released => ("released", None),
         };
         AddedDateRow { id: *id, status, order }
     });

@@ -2,7 +2,7 @@
 
 use marquee_cluster::queries::indexed::Gaps;
 use marquee_http::Problem;
-use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::reports::scope::RevenueScope;
 
 use crate::organizer::access::OrganizerContext;
 

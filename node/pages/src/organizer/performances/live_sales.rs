@@ -16,7 +16,7 @@ use marquee_ledger::office::door::Visitors;
 use marquee_ledger::terms::PerformanceStatus;
 use marquee_services::organizations::storefronts::event_path;
 use marquee_services::selling::reports::queries::SeatStatusCounts;
-use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::reports::scope::RevenueScope;
 use marquee_services::selling::{PerformanceDetails, SeatMapState};
 use marquee_texts::FormattedTime;
 

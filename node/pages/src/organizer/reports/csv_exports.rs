@@ -17,7 +17,7 @@ use marquee_ledger::{BookingNumber, EventId, Order, PerformanceId};
 use marquee_services::selling::hall::HallMap;
 use marquee_services::selling::order_view::OrderView;
 use marquee_services::selling::reports::order_list::OrderListParams;
-use marquee_services::selling::reports::revenue_cache::RevenueScope;
+use marquee_services::selling::reports::scope::RevenueScope;
 use marquee_services::selling::{PerformanceDetails, SalesService};
 use marquee_state::catalog::entity::Performance;
 use serde::Deserialize;

@@ -94,7 +94,7 @@ async fn missing_permission_is_retried_and_does_not_open_the_breaker() {
     assert!(guarded.refund(request.clone()).await.unwrap_err().is_permission_denied());
     let error = seller(&guarded, 0).refund(request).await.unwrap_err();
     assert_eq!((error.outcome(), guarded.breaker()), (FailureOutcome::NotDone, BreakerState::Closed));
-    assert!(error.is_merchant_fault() && !error.is_account_unavailable());
+    assert!(error.may_be_merchant_fault() && !error.is_account_unavailable());
 }
 
 #[tokio::test]
@@ -137,7 +137,9 @@ async fn a_probe_blames_the_account_only_for_its_own_faults() {
     probe(400, r#"{"error": {"type": "invalid_request_error", "code": "amount_too_small"}}"#).await.unwrap();
     for response in [fee, disabled] {
         let (mock, _requests) = recording(400, response).await;
-        assert!(mock.stripe.charge(charge_request("ord_1", "pm_1")).await.unwrap_err().is_merchant_fault());
+        assert!(
+            mock.stripe.charge(charge_request("ord_1", "pm_1")).await.unwrap_err().may_be_merchant_fault()
+        );
     }
     for status in [401, 404, 429, 503] {
         assert!(!matches!(probe(status, fee).await.unwrap_err(), GatewayError::Refused { .. }), "{status}");
@@ -159,6 +161,6 @@ async fn only_an_account_at_risk_is_probed_before_its_first_rejection() {
 async fn an_unknown_token_is_reported_and_its_reason_hidden_from_the_buyer() {
     let (mock, _requests) = recording(400, include_str!("../shapes/error_no_such_method.json")).await;
     let error = mock.stripe.charge(charge_request("ord_1", "pm_1")).await.unwrap_err();
-    assert!(error.may_be_merchant_fault() && !error.is_merchant_fault());
+    assert!(error.may_be_merchant_fault());
     assert_eq!(error, GatewayError::refused("resource_missing", PAYMENT_FAILED_MESSAGE));
 }

@@ -13,7 +13,6 @@ mod week;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-pub(crate) use changes::HallChangeLosses;
 pub use clock::{Clock, DAY_MINUTES, Slot, add_days, minute_of};
 pub use copies::CopyLosses;
 use marquee_ledger::{HallId, OrganizationId, PerformanceId, VenueId};

@@ -3,7 +3,7 @@
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::pricing::QuantityLimits;
-use marquee_ledger::{FatalError, RequestKey};
+use marquee_ledger::RequestKey;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Command, Outcome, Refusal};
 use marquee_state::catalog::validation::FieldFaults;
@@ -168,10 +168,6 @@ impl CatalogWriter {
         match self.replica.submit_extended(key, command).await? {
             Ok(ExtendedOutcome::Base(outcome)) => Ok(Ok(outcome)),
             Err(ExtendedRefusal::Base(refusal)) => Ok(Err(refusal)),
-            other => {
-                let what = format!("a change of terms returned an unexpected result: {other:?}");
-                Err(Failure::Broken(FatalError::Contradiction { what }))
-            }
         }
     }
 }

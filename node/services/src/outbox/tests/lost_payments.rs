@@ -11,6 +11,7 @@ use marquee_payments::{Dispute, DisputeId, DisputeStatus, EventKind, RelayedCall
 
 use super::legacy::LocalLeader;
 use super::*;
+use crate::outbox::reconciliation::{Discrepancy, ReconciliationPage};
 
 type Stage = OutboxFixture<NonIdempotentGateway>;
 

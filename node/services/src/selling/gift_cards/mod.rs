@@ -20,7 +20,6 @@ pub use self::changes::{CardChange, CardChangeValues, change_card, change_card_w
 pub use self::clerks::{count_preprinted_code, count_searched_code, find_card_for_clerk};
 pub(crate) use self::entry::enter_cards;
 pub use self::entry::{card_balance, quote_cards};
-pub(crate) use self::import::CardImport;
 pub use self::management::{VenueCards, format_sums, load_card, with_visits};
 pub use self::own_cards::own_cards;
 pub(crate) use self::refunds::refund_to_credit;
@@ -74,7 +73,6 @@ impl From<CardRefusal> for Problem {
                 Self::invalid("/amount", &refusal.to_string())
             }
             CardRefusal::NotExtended => Self::invalid("/expires_at", &refusal.to_string()),
-            other => Self::unexpected(&other),
         }
     }
 }

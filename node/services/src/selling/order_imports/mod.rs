@@ -31,7 +31,6 @@ pub use self::history::{OrderImportSummary, list_imports, undo_import};
 pub use self::people::{People, contradicts, join_details};
 pub use self::report::{ImportReport, OrderImportCounts};
 pub use self::subscribers::import_subscriber_file;
-pub(crate) use self::unlisted::UnlistedTicket;
 pub use self::unlisted::UnlistedTickets;
 use super::SalesError;
 use super::use_cases::validate_line;

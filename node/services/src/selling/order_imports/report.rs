@@ -129,7 +129,6 @@ impl ImportReport {
             RowVerdict::Invalid => {
                 Err(("price", "the price or the order's number of tickets is out of range"))
             }
-            _newer => Err(("", "the row was rejected")),
         };
         count.map(|count| *count += 1)
     }

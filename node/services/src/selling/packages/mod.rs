@@ -281,7 +281,6 @@ impl From<PackageRefusal> for Problem {
             PackageRefusal::InvalidSubscriber | PackageRefusal::OtherSeats | PackageRefusal::TooMany => {
                 invalid("")
             }
-            _ => Self::unexpected(&refusal),
         }
     }
 }

@@ -5,13 +5,13 @@
 
 use std::time::Duration;
 
-use futures_util::future::{join, join_all};
+use futures_util::future::join_all;
 pub use marquee_cluster::queries::customers::{Customer, CustomerCursor};
-use marquee_cluster::queries::customers::{CustomerOrders, CustomerOrdersQuery};
+use marquee_cluster::queries::customers::CustomerOrdersQuery;
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_compile_once::compile_once;
-use marquee_ledger::{AccountId, Command, Order, OrganizationId, PerformanceId, TicketId};
+use marquee_ledger::{AccountId, Command, Order, OrganizationId, PerformanceId};
 use marquee_state::levels;
 use marquee_state::organizations::Grant;
 use tokio::time::timeout;
@@ -23,8 +23,6 @@ use super::support_search::with_timeout;
 use crate::selling::payouts::seller_of;
 use crate::selling::{SalesError, SalesService};
 
-/// The most purchases in a [`CustomerHistory`].
-const HISTORY_ORDERS_MAX: usize = 1_000;
 /// The number of orders to which a withdrawal is copied at once.
 const WITHDRAWAL_BATCH_SIZE: usize = 64;
 /// How long a withdrawal waits for its copies.
@@ -38,19 +36,6 @@ pub struct CustomerList {
     /// Sorted by last purchase, newest first.
     pub customers: Vec<Customer>,
     /// Whether orders are missing, because a group did not respond or is still indexing.
-    pub is_partial: bool,
-}
-
-/// One customer's purchases.
-#[derive(Debug)]
-pub(crate) struct CustomerHistory {
-    /// The totals of all purchases.
-    pub customer: Customer,
-    /// The purchases, newest first.
-    pub orders: Vec<Order>,
-    /// The tickets that were used for entry.
-    pub used_tickets: Vec<TicketId>,
-    /// Whether orders or scans are missing, because a group did not respond or a limit was reached.
     pub is_partial: bool,
 }
 
@@ -82,42 +67,6 @@ impl SalesService {
             customers.extend(batch);
         }
         CustomerList { customers, is_partial: !scan.gaps().is_empty() }
-    }
-
-    /// Returns the totals of an e-mail address and a page of its purchases from the grant's organization, at the venues
-    /// that it covers.
-    pub(crate) async fn customer_purchases(
-        &self,
-        grant: &Grant,
-        email: &str,
-        after: Option<CustomerCursor>,
-        limit: usize,
-    ) -> (Customer, CustomerOrders, Gaps) {
-        self.customer_page(grant, email, CustomerOrdersQuery::purchases(email, after, limit)).await
-    }
-
-    /// Like [`customer_purchases`](Self::customer_purchases), with the orders that `query` selects.
-    pub(crate) async fn customer_page(
-        &self,
-        grant: &Grant,
-        email: &str,
-        query: CustomerOrdersQuery,
-    ) -> (Customer, CustomerOrders, Gaps) {
-        let (replica, selection) = (&self.0.replica, self.customer_selection(grant));
-        let ((mut totals, mut gaps), (purchases, purchase_gaps)) = join(
-            replica.customer_totals(&selection, vec![email.to_lowercase()], u64::MAX),
-            replica.customer_orders(&selection, query),
-        )
-        .await;
-        gaps.merge(purchase_gaps);
-        (totals.pop().unwrap_or_default(), purchases, gaps)
-    }
-
-    /// Returns the first 1,000 [`customer_purchases`](Self::customer_purchases).
-    pub(crate) async fn customer_history(&self, grant: &Grant, email: &str) -> CustomerHistory {
-        let (customer, page, gaps) = self.customer_purchases(grant, email, None, HISTORY_ORDERS_MAX).await;
-        let is_partial = page.next.is_some() || !gaps.is_empty();
-        CustomerHistory { customer, orders: page.orders, used_tickets: page.used_tickets, is_partial }
     }
 
     /// Returns the name of the organization that a buyer's consent is for. It is empty if the organization has no

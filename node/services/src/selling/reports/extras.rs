@@ -9,7 +9,7 @@ use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
 use marquee_ledger::VenueId;
 
-use super::revenue_cache::RevenueScope;
+use super::scope::RevenueScope;
 use crate::selling::SalesService;
 use crate::{Problem, kinds};
 

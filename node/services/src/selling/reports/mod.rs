@@ -13,9 +13,7 @@ pub mod customers;
 pub mod extras;
 pub mod order_list;
 pub mod queries;
-pub mod revenue_cache;
 pub mod scope;
 pub mod support_search;
 
-pub(crate) use marquee_cluster::reports::{MAX_SCANNED_ORDERS, order_rate};
 pub use marquee_cluster::reports::{order_search, revenue};

@@ -17,7 +17,7 @@ use marquee_state::partition::Partition;
 
 use super::order_search::{Keywords, OrderCursor, OrderSearchPage, OrderSearchQuery, START_CURSOR};
 use super::revenue::RevenueTotals;
-use super::revenue_cache::RevenueScope;
+use super::scope::RevenueScope;
 use crate::selling::SalesService;
 use crate::selling::remote_records::by_remote_venue;
 
@@ -73,16 +73,6 @@ impl SeatStatusCounts {
             counts.capacity = counts.capacity.saturating_add(area.free + area.held + area.booked);
         }
         counts
-    }
-
-    /// Returns the share of the capacity that is sold, in thousandths.
-    #[must_use]
-    pub(crate) fn sold_permille(&self) -> u32 {
-        if self.capacity == 0 {
-            return 0;
-        }
-        // The result is at most 1,000, so the cast cannot truncate.
-        (u64::from(self.booked) * 1_000 / u64::from(self.capacity)) as u32
     }
 }
 

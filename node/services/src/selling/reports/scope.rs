@@ -10,6 +10,15 @@ use marquee_state::organizations::{Authority, Grant, OrganizationId, Permission,
 
 use crate::{Problem, RequestContext, kinds};
 
+/// The scope of a revenue total.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum RevenueScope {
+    /// One performance.
+    Performance(PerformanceId),
+    /// All performances of an event.
+    Event(EventId),
+}
+
 /// The organizers whose sales are included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OrganizerScope {
@@ -52,19 +61,6 @@ impl OrganizerScope {
         }
         let events = catalog.events_all().filter(|event| is_theirs(event.stamp.owner));
         events.flat_map(|event| catalog.performances_of(event.id)).cloned().collect()
-    }
-
-    /// Returns the [`performances`](Self::performances) in scope that the caller's venue limit allows.
-    #[must_use]
-    pub(crate) fn performances_for(
-        self,
-        grant: &Grant,
-        catalog: &CatalogIndex,
-        event: Option<EventId>,
-    ) -> Vec<Arc<Performance>> {
-        let mut performances = self.performances(catalog, event);
-        performances.retain(|shown| grant.is_within_venue_limit(catalog, Resource::Performance(shown.id)));
-        performances
     }
 }
 

@@ -5,7 +5,7 @@ use marquee_ledger::basket::{BasketHold, BasketOrder};
 use marquee_ledger::campaigns::Campaign;
 use marquee_ledger::cards::CardCredential;
 use marquee_ledger::checkout::Checkout;
-use marquee_ledger::command::{HoldRequest, OrderRequest, PaymentChoice, Secret, Selection};
+use marquee_ledger::command::{HoldRequest, PaymentChoice, Secret, Selection};
 use marquee_ledger::marketing::MarketingChoice;
 use marquee_ledger::order::{Buyer, PaymentStatus};
 use marquee_ledger::order_extension::OrderExtension;
@@ -268,21 +268,6 @@ async fn buy_within_quotas(
         quotas.uncount(counted).await;
     }
     bought
-}
-
-/// Places an order for a hold's seats. `network` is `None` for exempt clients.
-///
-/// # Errors
-/// `free-seat-limit` or `message-quota` if the hold is free and a quota is used up. Also fails if the ledger
-/// rejects the order.
-pub(crate) async fn place_order_within_quotas(
-    node: &dyn NodeServices,
-    network: Option<ClientNetwork>,
-    key: Option<RequestKey>,
-    request: OrderRequest,
-) -> Result<OrderId, Problem> {
-    let checkout = HeldCheckout { node, network, claims: None, key, command: OrderCommand::Single };
-    Ok(checkout.place(OrderPlacement::from(request).into()).await?.first_order)
 }
 
 /// Returns the quotas for holding and booking in one step. They are empty if the request cannot be free.

@@ -117,19 +117,4 @@ impl CatalogIndex {
     pub fn has_performances(&self, venue: VenueId) -> bool {
         self.by_venue.last(venue).is_some() || self.card_products(venue).next().is_some()
     }
-
-    /// Iterates over the performances that became public at or after `from_ms`, by being created or through
-    /// their own or their event's publication.
-    pub(crate) fn announced_since(&self, from_ms: u64) -> impl Iterator<Item = &Arc<Performance>> {
-        let published = self.events_by_announcement(None, from_ms);
-        let drafted = published.flat_map(|event| self.showtimes(event.id, 0));
-        let opened = self.going_on_sale(from_ms, u64::MAX).filter(move |performance| {
-            performance.announced_ms() >= from_ms
-                && self.event(performance.event).is_some_and(|event| event.announced_ms() < from_ms)
-        });
-        drafted
-            .chain(opened)
-            .filter(move |performance| performance.id.millis() < from_ms)
-            .chain(self.performances_created_since(from_ms))
-    }
 }

@@ -130,13 +130,8 @@ impl CatalogIndex {
         self.scopes.by_last_day_at_venue.range(days).map(|(_, _, id)| *id)
     }
 
-    /// Iterates over the listed events in creation order, except those whose performances are all over. An event stays
-    /// for up to two days after its last start.
-    pub(crate) fn current_listed_events(&self, now_ms: u64) -> impl Iterator<Item = &Arc<Event>> {
-        self.current_listed_events_of(None, now_ms)
-    }
-
-    /// Like [`current_listed_events`](Self::current_listed_events), for one seller or for all.
+    /// Iterates over the listed events of one seller or of all, in creation order, except those whose performances are
+    /// all over. An event stays for up to two days after its last start.
     pub fn current_listed_events_of(
         &self,
         seller: Option<OrganizationId>,

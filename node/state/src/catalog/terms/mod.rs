@@ -15,7 +15,7 @@
 mod abroad;
 mod extension;
 mod field;
-mod layers;
+pub(super) mod layers;
 mod partial;
 mod request;
 mod resolved;
@@ -25,7 +25,6 @@ mod ticket_policy;
 pub use abroad::country_currency;
 pub use extension::{Inheritance, RecordExtension};
 pub use field::TermsField;
-pub(crate) use layers::{LAYER_BYTES_MAX, ORGANIZATION_TERMS_BYTES_MAX, PRICE_LISTS_MAX};
 pub use layers::{ListChoice, ListConditions, TermsLayer, TermsRefusal, TermsScope, check_layer_change};
 pub use partial::{PartialTerms, TermsPrice};
 pub use request::TermsRequest;

@@ -7,8 +7,9 @@ use marquee_ledger::{OrganizationId, PriceListId};
 use super::*;
 use crate::catalog::entity::Format;
 use crate::catalog::rules::RuleChange;
+use crate::catalog::terms::layers::PRICE_LISTS_MAX;
 use crate::catalog::terms::{
-    ListChoice, ListConditions, PRICE_LISTS_MAX, PartialTerms, ResolvedTerms, Resolver, TermsField,
+    ListChoice, ListConditions,  PartialTerms, ResolvedTerms, Resolver, TermsField,
     TermsLayer, TermsPrice, TermsRefusal, TermsRequest, TermsScope, TermsSource, check_layer_change,
 };
 use crate::catalog::validation::FieldFaults;

@@ -219,7 +219,7 @@ pub(in crate::organizer) fn source_label(
         TermsSource::LastPerformance => "form-source-last",
         TermsSource::Event => "form-source-event",
         TermsSource::Own => "form-source-own",
-        TermsSource::Default | _ => "form-source-default",
+        TermsSource::Default => "form-source-default",
     })
 }
 
