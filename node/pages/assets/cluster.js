@@ -9,6 +9,7 @@ const AGE_MS_MAX = 5000;
 
 const live = document.getElementById("cluster-live");
 const staleNotice = document.getElementById("cluster-stale");
+const unreachableText = staleNotice.textContent;
 
 /** @type {Map<string, boolean>} Whether each section that the operator has toggled is open, by id. The server decides for the others. */
 const toggled = new Map();
@@ -32,6 +33,8 @@ for (;;) {
 }
 
 function showAge() {
+  const text = shownAt === 0 || getSelection().isCollapsed ? unreachableText : staleNotice.dataset.paused;
+  if (staleNotice.textContent !== text) staleNotice.textContent = text;
   staleNotice.hidden = Date.now() - shownAt <= AGE_MS_MAX;
 }
 

@@ -12,7 +12,7 @@ use marquee_services::branding::Branding;
 use marquee_state::accounts::{Role, Roles};
 use marquee_state::sandbox::PAYMENT_MODE_RECORD;
 
-use crate::selling::legal::missing_settings;
+use crate::selling::legal::{missing_settings, settings_command};
 use crate::web::visit::{NavItem, PageContext, PageLayout};
 
 #[derive(Template)]
@@ -61,13 +61,9 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
             catalog.performances_created_since(0).next().is_some(),
         )
     };
-    let missing = missing_settings(&cluster.seller).join(", ");
+    let missing = missing_settings(&cluster.seller);
     let legal_note = SettingsFile::exists(&settings.storage.data_dir).then(|| {
-        let config = context.config_argument();
-        (
-            "launch-legal-apply",
-            format!("marquee cluster settings set cluster.seller.pages=DIRECTORY --config {config}"),
-        )
+        ("launch-legal-apply", format!("{} --config {}", settings_command(&missing), context.config_argument()))
     });
     let has_chosen_gateway = cluster.payments.gateway == GatewayKind::Stripe || !context.has_gateway();
     let has_backup =
@@ -92,7 +88,7 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
         },
         SetupStep {
             note: legal_note,
-            ..step("launch-legal", "launch-legal-text", missing.is_empty(), &missing)
+            ..step("launch-legal", "launch-legal-text", missing.is_empty(), &missing.join(", "))
         },
         step("launch-mail", "launch-mail-text", cluster.mail.is_enabled(), "[cluster.mail]"),
         step("launch-gateway", "launch-gateway-text", has_chosen_gateway, "[cluster.payments]"),
@@ -111,7 +107,7 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
             ..step("launch-purchase", "launch-purchase-text", has_orders(app)?, "")
         });
     }
-    let command = format!("marquee backup --to DIRECTORY --config {}", context.config_argument());
+    let command = format!("marquee backup --key KEY_FILE --to NEW_DIRECTORY --config {}", context.config_argument());
     steps.push(step("launch-backup", "launch-backup-text", has_backup, &command));
     steps.push(if mode == PaymentMode::Sandbox {
         let command = format!("marquee go-live --config {}", context.config_argument());

@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 
 use super::{
-    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, BreakerState, ChargeRequest,
+    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, ChargeRequest,
     ConnectedAccount, DatedEventPage, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError,
     GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, Money, OnboardingRequest, PaymentForm,
     PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest,
@@ -181,7 +181,7 @@ impl GuardedGateway {
 
     /// Returns the circuit breaker's state.
     #[cfg(test)]
-    pub(crate) fn breaker(&self) -> BreakerState {
+    pub(crate) fn breaker(&self) -> marquee_retry::BreakerState {
         self.shared.breaker.lock().state()
     }
 
@@ -494,6 +494,7 @@ fn breaker_outcome(error: &GatewayError) -> CallOutcome {
 #[cfg(test)]
 mod tests {
     use futures_util::FutureExt;
+    use marquee_retry::BreakerState;
     use tokio::sync::mpsc;
 
     use super::*;

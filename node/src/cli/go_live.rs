@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use clap::Args;
 use marquee_cluster::payment_mode::PaymentMode;
 use marquee_config::{ExtendedSettings, Settings};
+use marquee_http::monitor::forget_backups;
 use marquee_ledger::BookingNumber;
 use marquee_replication::{Store, StoreOptions};
 use marquee_state::secret_files::SecretFiles;
@@ -58,6 +59,8 @@ pub(super) fn run(args: &GoLiveArgs) -> Result<ExitCode, CliError> {
         );
     }
     if mode != PaymentMode::Sandbox {
+        // A backup from test mode does not protect real sales.
+        forget_backups(data_dir)?;
         output::line("The installation is live. Start the node, and make a new backup.");
     }
     Ok(ExitCode::SUCCESS)
@@ -110,7 +113,7 @@ async fn preview_and_confirm(
     } else if args.delete_orders.is_none() {
         output::text(&preview(&plan));
         if let Some(obstacle) = find_archive_obstacle(settings, extended, args).await {
-            output::notice(&format!("warning: {obstacle}"));
+            output::notice(&format!("Going live is not possible yet: {obstacle}."));
         }
         return Ok(mode);
     } else if args.delete_orders != Some(orders) {

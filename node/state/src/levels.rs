@@ -66,7 +66,6 @@
 use marquee_ledger::{Limits, Request};
 use marquee_replication::Level;
 use marquee_replication::gossip::Gossip;
-use marquee_schema::Stored;
 
 use crate::machine::Command;
 

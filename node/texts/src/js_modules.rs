@@ -16,7 +16,6 @@ use serde_json::{Value, json};
 
 use super::coverage::is_for_buyers;
 use super::editor::EDITOR_FILE_SUFFIX;
-use super::language::Language;
 use super::locale::Locale;
 use super::registry::{BUILT_IN, LocaleData, Message, Pattern};
 use super::used_keys::UsedMessageKeys;
@@ -165,6 +164,7 @@ fn argument_name<'s>(inline: &InlineExpression<&'s str>) -> &'s str {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::language::Language;
     use crate::message_files::MessageFile;
     use crate::registry::tests::locale_with;
 

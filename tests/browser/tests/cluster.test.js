@@ -40,7 +40,7 @@ test("the page shows the regions side by side, a cut link, and the failover of t
 
   // Selected text pauses the updates, so the page must say that it is out of date.
   await page.locator(".seen-by").selectText();
-  await page.locator("#cluster-stale").waitFor();
+  await page.getByText("Updates are paused while text is selected").waitFor();
   await page.evaluate(() => getSelection().removeAllRanges());
   await page.locator("#cluster-stale").waitFor({ state: "hidden" });
 

@@ -159,10 +159,10 @@ pub(super) async fn suspend_assignment(
     if !is_plan {
         assignments::suspend(&app.replica, venue).await?;
     }
-    Ok(app.replica.context().assignments().office_of(venue).map(|node| {
+    Ok(app.replica.context().assignments().office_of(venue).map(|_node| {
         let words = format!(
-            "This suspends the assignment of venue {} to its box office. To resume it, run \
-                 `marquee cluster assign {venue} --to {node}`.",
+            "This suspends the assignment of venue {} to its box office. `marquee cluster status` then shows how \
+             to resume it.",
             venue_label(app, venue)
         );
         PlanStepBody::with_text("assignment-suspended", words)

@@ -30,7 +30,7 @@ pub(super) fn resolve_venue_number(app: &App, called: &str) -> Result<u32, Probl
     }
     let catalog = app.replica.catalog_cache().read();
     let venues = || catalog.venues_all().map(|venue| &**venue);
-    let named: Vec<&Venue> = venues().filter(|venue| venue.facts.name == called).collect();
+    let named: Vec<&Venue> = venues().filter(|venue| venue.facts.name == called.trim()).collect();
     let problem = match named.as_slice() {
         [venue] => return Ok(venue.id.partition()),
         [] => format!("No venue is called {}.", QuotedText(called)),

@@ -19,6 +19,17 @@ pub fn record_backup(data_dir: &Path) -> io::Result<()> {
     fs::File::create_new(path).map(drop)
 }
 
+/// Makes the backups so far no longer count.
+///
+/// # Errors
+/// If the data directory is not writable.
+pub fn forget_backups(data_dir: &Path) -> io::Result<()> {
+    match fs::remove_file(data_dir.join(MARKER_FILE)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
 /// Returns when [`record_backup`] was last called for this data directory.
 #[must_use]
 pub fn last_backup_time(data_dir: &Path) -> Option<SystemTime> {

@@ -21,7 +21,7 @@ use parking_lot::Mutex;
 
 pub use self::archive::{ArchiveLag, ArchiveStatus};
 pub(crate) use self::exposition::Exposition;
-pub use self::last_backup::{last_backup_time, record_backup};
+pub use self::last_backup::{forget_backups, last_backup_time, record_backup};
 use self::metrics::render_metrics;
 pub(crate) use self::process::write_process_metrics;
 use self::readiness::not_ready_reason;

@@ -79,6 +79,18 @@ pub fn missing_settings(seller: &Seller) -> Vec<String> {
     missing
 }
 
+/// Returns the command that supplies the result of [`missing_settings`], with placeholders for the values.
+#[must_use]
+pub fn settings_command(missing: &[String]) -> String {
+    let assign = |name: &String| match name.strip_prefix("cluster.seller.") {
+        Some(key) => format!("{name}={}", key.to_uppercase()),
+        None => "cluster.seller.pages=DIRECTORY".to_owned(),
+    };
+    let mut values: Vec<String> = missing.iter().map(assign).collect();
+    values.dedup();
+    format!("marquee cluster settings set {}", values.join(" "))
+}
+
 /// Looks only for the templates' own placeholders, because a finished page may have other text in brackets.
 fn has_placeholder(path: &Path) -> bool {
     let mut bytes = Vec::new();
@@ -194,6 +206,10 @@ mod tests {
     fn missing_settings_and_files_are_listed_by_name() {
         let none = missing_settings(&Seller::default());
         assert_eq!(none[0], "cluster.seller.name");
+        assert_eq!(
+            settings_command(&none[2..]),
+            "marquee cluster settings set cluster.seller.email=EMAIL cluster.seller.pages=DIRECTORY"
+        );
         assert_eq!(none[3..], ["terms.md", "privacy.md", "imprint.md"]);
         let folder = std::env::temp_dir().join("marquee-no-such-folder");
         let told = Seller {

@@ -68,12 +68,13 @@ pub(super) fn check_box_offices(
 /// Returns the options of `marquee cluster assign` that resume an assignment to `office`. If that has been removed, they
 /// name its replacement, which is the only box office without a staff URL.
 fn assign_options(view: &DirectoryView, assignments: &Assignments, office: NodeId) -> String {
+    let with_url = |node: NodeId| format!("--to {node} --staff-url {}", suggested_staff_url(view, node));
     if view.members().any(|node| node.id == office) {
-        return format!("--to {office}");
+        return assignments.staff_url(office).map_or_else(|| with_url(office), |_url| format!("--to {office}"));
     }
     let is_new = |node: &NodeId| view.is_box_office(*node) && assignments.staff_url(*node).is_none();
     match view.members().map(|node| node.id).filter(is_new).collect::<Vec<_>>()[..] {
-        [node] => format!("--to {node} --staff-url {}", suggested_staff_url(view, node)),
+        [node] => with_url(node),
         _ => "--to NODE --staff-url URL".to_owned(),
     }
 }

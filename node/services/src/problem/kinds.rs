@@ -511,7 +511,7 @@ kinds! {
     UNFIT_SUCCESSOR = 422 "unfit-successor", "The node cannot take over the venue",
         "Choose a reachable node that has a replica of the venue's group and a shared group of its own.";
     RESTORE_UNCONFIRMED = 409 "restore-unconfirmed", "The restored node is not confirmed to replace the old cluster",
-        "Run `marquee restore confirm` on the node's machine.";
+        "Confirm the restore only after the old cluster's full nodes have stopped.";
     LOSS_NOT_ACCEPTED = 409 "loss-not-accepted", "The change may lose sales that were not replicated",
         "If possible, wait until the venue's leader is back; otherwise retry with \"accept_loss\": \
          true.";

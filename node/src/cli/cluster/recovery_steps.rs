@@ -163,7 +163,7 @@ impl OfficeSteps {
         if !venues.is_empty() {
             let (venues, node) = (venues.join(" "), &group.preferred);
             self.first.push(format!(
-                "A box office has all sales of these venues: {venues}. {REENROLLMENT_STEP} Only if it is permanently \
+                "A box office has all sales of its venues (numbers: {venues}). {REENROLLMENT_STEP} Only if it is permanently \
                  lost, run `marquee cluster move {venues} --to {node}`, and then `marquee payments reconcile --plan`."
             ));
         }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use marquee_cluster::settings::SettingsFile;
 use marquee_config::{Encryption, ExtendedSettings, InvalidSetting, SecretError, SecretSource, Settings};
-use marquee_pages::selling::legal::missing_settings;
+use marquee_pages::selling::legal::{missing_settings, settings_command};
 use marquee_texts::check_languages;
 use rustix::fs::{Access, access};
 use tokio_util::sync::CancellationToken;
@@ -54,10 +54,10 @@ pub(super) fn check_files(target: &Target) -> Vec<Finding> {
         let detail =
             format!("seller details or legal pages are missing or have placeholders: {}", missing.join(", "));
         let fix = if is_replicated {
-            "write the pages in a directory of your own, and run `marquee cluster settings set \
-             cluster.seller.pages=DIRECTORY`. The same command sets the seller's name, street address and e-mail address"
+            format!("run `{}`. Keep the pages in a directory of your own", settings_command(&missing))
         } else {
             "complete [cluster.seller] in the configuration file, and write the pages in the directory that it names"
+                .to_owned()
         };
         findings.push(Finding::warning(detail, fix));
     }

@@ -6,6 +6,7 @@
 
 #![expect(clippy::wildcard_enum_match_arm, reason = "the reference functions ignore later variants")]
 
+use marquee_schema::Stored;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 

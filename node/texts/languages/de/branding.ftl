@@ -13,5 +13,5 @@ site-name = Name der Website
 site-name-hint = Käufer sehen ihn in der Kopfzeile, in Seitentiteln und in E-Mails.
 site-single-seller = Einziger Verkäufer
 site-all-sellers = Keiner: alle Verkäufer zeigen
-site-single-seller-hint = Der Shop dieses Verkäufers wird zur Startseite, und alle Seiten tragen seine Marke.
+site-single-seller-hint = Der Shop dieses Verkäufers wird zur Startseite, und alle Seiten tragen seine Marke. Andere Verkäufer können sich nicht mehr registrieren.
 site-not-replicated = Jeder Knoten verwendet noch seine eigene Konfigurationsdatei. Führen Sie vor dem Speichern „marquee cluster settings adopt“ aus.

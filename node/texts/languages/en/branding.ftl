@@ -13,5 +13,5 @@ site-name = Site name
 site-name-hint = Buyers see it in the header, in page titles and in e-mails.
 site-single-seller = Single seller
 site-all-sellers = None: show all sellers
-site-single-seller-hint = This seller’s storefront becomes the home page, and all pages use its brand.
+site-single-seller-hint = This seller’s storefront becomes the home page, and all pages use its brand. Other sellers can no longer sign up.
 site-not-replicated = Each node still uses its own configuration file. Run “marquee cluster settings adopt” before you save.

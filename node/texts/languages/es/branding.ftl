@@ -13,5 +13,5 @@ site-name = Nombre del sitio
 site-name-hint = Los compradores lo ven en la cabecera, en los títulos de las páginas y en los correos.
 site-single-seller = Vendedor único
 site-all-sellers = Ninguno: mostrar todos los vendedores
-site-single-seller-hint = La tienda de este vendedor pasa a ser la página de inicio, y todas las páginas usan su marca.
+site-single-seller-hint = La tienda de este vendedor pasa a ser la página de inicio, y todas las páginas usan su marca. Otros vendedores ya no pueden registrarse.
 site-not-replicated = Cada nodo aún usa su propio archivo de configuración. Ejecute «marquee cluster settings adopt» antes de guardar.

@@ -117,11 +117,14 @@ async fn sales_without_the_gateway_can_be_kept() {
     let guest = Client::new(&node.url);
     let venue = TestVenue::open_with_price(&guest.sign_in(ORGANIZER, PASSWORD).await, 0).await;
     guest.post("/v1/bookings", &order_body(&venue.hold(&guest, 2).await, "hosted")).await.expect_status(201);
+    expect_success(&node.run(&["backup", "--to", node.root.join("backup").to_str().unwrap()]).await);
+    assert!(node.root.join("data/last-backup").exists());
     running.terminate().unwrap();
 
     fs::write(node.config(), format!("{written}{}", stripe_settings("rk_live_a"))).unwrap();
     assert!(expect_success(&node.run(&["go-live"]).await).contains("Free orders: 1"));
     expect_success(&node.run(&["go-live", "--keep-sales", "--without-archive"]).await);
+    assert!(!node.root.join("data/last-backup").exists(), "a backup from test mode still counts");
     expect_failure(&node.run(&["go-live", "--delete-orders", "1"]).await, "already live");
     let _running = serve(&node.config(), &node.url).await;
     assert_eq!(venue.count_seats(&Client::new(&node.url), "booked").await, 2);

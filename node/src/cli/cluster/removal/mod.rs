@@ -14,7 +14,7 @@ use plan::{RemovalPlan, Step};
 use serde_json::json;
 use steps::StepRunner;
 
-use super::changes::{format_change, submit_change};
+use super::changes::{format_change, format_steps, submit_change};
 use super::client::{OperatorClient, is_refusal};
 use super::rollback_report::RollbackReport;
 use super::show::ALL_VENUES_LIMIT;
@@ -158,16 +158,17 @@ async fn run_plan(
     }
     change.warnings.dedup();
     change.warnings.extend(plan.branch_warning());
+    let flag = if risks_loss || args.accept_loss { " --accept-loss" } else { "" };
+    let command = format!("marquee cluster remove {}{flag} --yes", plan.node);
     if args.change.plan {
         if is_json {
             output::json(&change);
         } else {
-            output::text(&format_change(&change));
+            let text = format!("{}Nothing was changed. To make these changes, run `{command}`.\n", format_steps(&change));
+            output::text(&runner.client.options.complete(&text));
         }
         return Ok(ExitCode::SUCCESS);
     }
-    let flag = if risks_loss || args.accept_loss { " --accept-loss" } else { "" };
-    let command = format!("marquee cluster remove {}{flag} --yes", plan.node);
     show_changes(&change);
     if risks_loss {
         let mut advice =
