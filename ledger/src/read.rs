@@ -464,27 +464,6 @@ impl<'t> Reader<'t> {
         rows.map(|row| Ok(PerformanceId(u128::from_be_bytes(*row?.0.value())))).collect()
     }
 
-    /// Visits the id and status of a performance's orders from `first` on, without decoding the orders.
-    ///
-    /// # Errors
-    /// Fails on a storage error or a corrupt record.
-    pub fn for_each_order_status(
-        &self,
-        performance: PerformanceId,
-        first: OrderId,
-        callback: &mut dyn FnMut(OrderId, OrderStatus),
-    ) -> Result<(), FatalError> {
-        let (first, last) = (order_key(performance, first), order_key(performance, OrderId(u128::MAX)));
-        let index = self.state.open_table(self.names.performance_orders())?;
-        for row in index.range::<&PairKey>(&first..=&last)? {
-            let id = OrderId(split_pair(row?.0.value()).1);
-            if let Some((status, _payment)) = self.order_progress(id)? {
-                callback(id, status);
-            }
-        }
-        Ok(())
-    }
-
     /// Returns whether a performance ever had an order.
     ///
     /// # Errors

@@ -205,9 +205,8 @@ fn a_till_accepts_cards_while_online_sales_are_paused() {
         till.sell_cards(CASH).unwrap();
         let earlier = till.sell(tickets(&[0], 0), &[], CASH).unwrap().orders[0];
         till.0.apply(Command::RecordRollback { cause: RollbackCause::Restore, clock_ms: 1 }).unwrap();
-        let mut basket = BasketSale::default();
-        basket.items = tickets(&[0], 1);
-        basket.cards = vec![code("GIFT")];
+        let basket =
+            BasketSale { items: tickets(&[0], 1), cards: vec![code("GIFT")], ..BasketSale::default() };
         let sale = Sale {
             performance: performance(1),
             places: RequestedSeats::Free(seat(0)),

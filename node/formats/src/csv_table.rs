@@ -393,7 +393,6 @@ impl CsvParser<'_> {
                 doors_minutes,
                 on_sale_days,
                 on_sale_from,
-                ..ParsedPerformance::default()
             };
             let price_error = self.read_prices(record, at, &wanted, &mut patch, intake).err();
             let has_price_error = price_error.is_some();

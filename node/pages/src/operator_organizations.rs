@@ -150,10 +150,12 @@ pub(crate) async fn change_organization(
 }
 
 fn parse_controls(form: &ChangeForm) -> Result<OperatorControls, Problem> {
-    let mut controls = OperatorControls::default();
-    controls.refunds_frozen = form.refunds_frozen.is_some();
-    controls.exports_frozen = form.exports_frozen.is_some();
-    controls.may_use_operator_account = form.may_use_operator_account.is_some();
+    let mut controls = OperatorControls {
+        refunds_frozen: form.refunds_frozen.is_some(),
+        exports_frozen: form.exports_frozen.is_some(),
+        may_use_operator_account: form.may_use_operator_account.is_some(),
+        ..OperatorControls::default()
+    };
     if !form.quota.trim().is_empty() {
         let size =
             form.quota.parse::<ByteSize>().map_err(|error| Problem::invalid("/quota", &error.to_string()))?;

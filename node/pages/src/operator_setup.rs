@@ -63,7 +63,10 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
     };
     let missing = missing_settings(&cluster.seller);
     let legal_note = SettingsFile::exists(&settings.storage.data_dir).then(|| {
-        ("launch-legal-apply", format!("{} --config {}", settings_command(&missing), context.config_argument()))
+        (
+            "launch-legal-apply",
+            format!("{} --config {}", settings_command(&missing), context.config_argument()),
+        )
     });
     let has_chosen_gateway = cluster.payments.gateway == GatewayKind::Stripe || !context.has_gateway();
     let has_backup =
@@ -107,7 +110,8 @@ fn build_steps(app: &App, mode: PaymentMode) -> Result<Vec<SetupStep>, Problem> 
             ..step("launch-purchase", "launch-purchase-text", has_orders(app)?, "")
         });
     }
-    let command = format!("marquee backup --key KEY_FILE --to NEW_DIRECTORY --config {}", context.config_argument());
+    let command =
+        format!("marquee backup --key KEY_FILE --to NEW_DIRECTORY --config {}", context.config_argument());
     steps.push(step("launch-backup", "launch-backup-text", has_backup, &command));
     steps.push(if mode == PaymentMode::Sandbox {
         let command = format!("marquee go-live --config {}", context.config_argument());

@@ -18,9 +18,9 @@ use parking_lot::Mutex;
 use tokio::{sync::Semaphore, time::Instant};
 
 use super::{
-    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, ChargeRequest,
-    ConnectedAccount, DatedEventPage, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError,
-    GatewayEvent, GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, Money, OnboardingRequest, PaymentForm,
+    AccountOptions, AccountPage, AccountRequest, AccountScope, BalancePage, ChargeRequest, ConnectedAccount,
+    DatedEventPage, Dispute, DisputeId, DomainStatus, EventId, EventPage, GatewayError, GatewayEvent,
+    GatewayFuture, HOSTED_PAGE_METHOD, Intent, IntentId, Money, OnboardingRequest, PaymentForm,
     PaymentGateway, PaymentRecord, PollSubject, PurchaseDetails, Refund, RefundId, RefundRequest,
     WebhookDelivery, WebhookError,
     call_metrics::CallMetrics,

@@ -68,7 +68,6 @@ pub use http::InvalidOptions;
 pub(crate) use marquee_outbound::InvalidWebhookSecret;
 use marquee_outbound::signature;
 pub use marquee_outbound::{Secret, StandardWebhook, WebhookError};
-pub(crate) use marquee_retry::BreakerState;
 pub use relay::{RelayTransport, RelayedCall, RelayedGateway};
 pub use trace_headers::TraceHeaders;
 

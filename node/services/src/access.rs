@@ -112,7 +112,10 @@ pub fn staff_denial(claims: &Claims) -> Option<Problem> {
 
 /// Returns `network` unless the caller sells on behalf of others, which exempts it from buyers' limits and quotas.
 #[must_use]
-pub fn buyer_network(claims: Option<&Claims>, network: Option<ClientNetwork>) -> Option<ClientNetwork> {
+pub(crate) fn buyer_network(
+    claims: Option<&Claims>,
+    network: Option<ClientNetwork>,
+) -> Option<ClientNetwork> {
     network.filter(|_network| claims.is_none_or(|claims| claims.roles.is_customer_only()))
 }
 

@@ -226,7 +226,7 @@ impl RequestContext {
 
     /// Returns the network whose seat limits and quotas apply, or `None` for staff and exempt networks.
     #[must_use]
-    pub fn buyer_network(&self) -> Option<ClientNetwork> {
+    pub(crate) fn buyer_network(&self) -> Option<ClientNetwork> {
         access::buyer_network(self.claims.as_ref(), self.network)
     }
 

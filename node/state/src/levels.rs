@@ -41,8 +41,8 @@
 //!
 //! 1. **Add a level**, unless the latest one is still unreleased: record the current data format in `tests/recorded/`,
 //!    raise [`LATEST`], and add a row and a constant here. Below, `N` is the new level.
-//! 2. **Change the types.** A public, exhaustive and released type never changes. Add to the part's `ExtendedCommand`,
-//!    `ExtendedOutcome` or `ExtendedRefusal`, or to a record beside the released one; `.github/CONTRIBUTING.md` has the steps.
+//! 2. **Change the types.** Rust names and shapes can change freely, but stored bytes cannot. `.github/CONTRIBUTING.md` has
+//!    the steps for each kind of addition.
 //!    - Give a new variant or struct `#[stored(since = N, fields = M)]`, where `M` is its number of fields.
 //!    - Put a new field last, with `#[stored(since = N)]` and `#[serde(default)]`, and leave `fields` unchanged. Its
 //!      default must mean "behave as before". A type can gain any number of fields this way.

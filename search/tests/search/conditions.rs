@@ -18,8 +18,10 @@ static CATALOG: LazyLock<(TestCatalog, Index)> = LazyLock::new(|| {
     let index = Index::in_memory(Options::default()).unwrap();
     let mut writer = index.writer().unwrap();
     for document in &catalog.documents {
-        let mut extension = DocumentExtension::default();
-        extension.age_rating = event_field(catalog.name_for_key(document.key), 11).to_owned();
+        let extension = DocumentExtension {
+            age_rating: event_field(catalog.name_for_key(document.key), 11).to_owned(),
+            ..DocumentExtension::default()
+        };
         writer.put_extended(document, &extension).unwrap();
     }
     writer.commit(b"").unwrap();
@@ -58,8 +60,7 @@ fn an_audience_is_reported_only_if_every_result_suits_it() {
     let outcome = search(&Scope::default(), &test_query("kids"));
     assert_eq!((outcome.conditions.audience, outcome.results.understood.text.as_str()), (None, "kids"));
 
-    let mut scope = Scope::default();
-    scope.audience = Some(Audience::Children);
+    let scope = Scope { audience: Some(Audience::Children), ..Scope::default() };
     let outcome = search(&scope, &test_query("kids"));
     assert_eq!(outcome.conditions.audience, Some(Audience::Children));
     assert!(!names(&outcome.results.hits).contains(&"kids"));
@@ -114,8 +115,7 @@ fn a_suggested_genre_keeps_its_accents() {
 fn a_guessed_location_does_not_answer_near_me() {
     let query = Query { near: Some(zip_point("53202")), ..test_query("movies near me") };
     for is_guessed in [false, true] {
-        let mut scope = Scope::default();
-        scope.is_near_guessed = is_guessed;
+        let scope = Scope { is_near_guessed: is_guessed, ..Scope::default() };
         let outcome = search(&scope, &query);
         assert_eq!(outcome.conditions.needs_location, is_guessed);
         assert_eq!(names(&outcome.results.hits).contains(&"jaws"), is_guessed);

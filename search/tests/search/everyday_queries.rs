@@ -25,8 +25,7 @@ fn a_day_is_the_day_at_the_venue_in_any_zone_of_the_query() {
         }
     }
     writer.commit(b"").unwrap();
-    let mut scope = Scope::default();
-    scope.zones = Arc::new((1..).zip(zones).collect());
+    let scope = Scope { zones: Arc::new((1..).zip(zones).collect()), ..Scope::default() };
     let mut one_day = scope.clone();
     one_day.first_day = Some(date(2027, 1, 14));
     one_day.last_day = one_day.first_day;

@@ -22,7 +22,7 @@ use marquee_node::cluster::divergence_resolution;
 use marquee_node::cluster::leader_client::{LocalHandler, RpcResponse};
 use marquee_node::cluster::partition::Partition;
 use marquee_node::cluster::queries::orders::OrdersByIdQuery;
-use marquee_node::cluster::rpc::{GroupStatus, HttpReply, HttpRequest, Reply, RpcRequest};
+use marquee_node::cluster::rpc::{HttpReply, HttpRequest, Reply, RpcRequest};
 use marquee_node::cluster::rpc_handlers;
 use marquee_node::machine::{Command, encode_command};
 use marquee_node::replica::{Failure, Replica};

@@ -106,10 +106,7 @@ impl Shop {
 
     /// The items must include the first performance, whose order is returned.
     fn sell_items_to(&mut self, items: Vec<BasketItem>, buyer: Buyer, contact: ContactInput) -> OrderId {
-        let mut sale = BasketSale::default();
-        sale.items = items;
-        sale.buyer = buyer;
-        sale.contact = contact;
+        let sale = BasketSale { items, buyer, contact, ..BasketSale::default() };
         let request = TillBasket::new(till_id(), BasketTrade::Sale(sale), CASH, Secret(7), "Kim".to_owned());
         self.apply_extended(&ExtendedCommand::TradeAtTill(Box::new(request))).unwrap();
         self.newest_order(0)

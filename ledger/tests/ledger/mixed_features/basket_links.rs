@@ -147,9 +147,7 @@ fn series(number: u32) -> BasketItem {
 }
 
 fn sale(items: Vec<BasketItem>) -> BasketSale {
-    let mut sale = BasketSale::default();
-    sale.items = items;
-    sale
+    BasketSale { items, ..BasketSale::default() }
 }
 
 fn link_trade(items: Vec<BasketItem>, minutes: u32) -> BasketTrade {

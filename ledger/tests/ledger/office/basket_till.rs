@@ -123,9 +123,8 @@ impl BasketTill {
         cards: &[&str],
         tender: Tender,
     ) -> Result<Slip, ExtendedRefusal> {
-        let mut sale = BasketSale::default();
-        sale.items = items;
-        sale.cards = cards.iter().copied().map(code).collect();
+        let sale =
+            BasketSale { items, cards: cards.iter().copied().map(code).collect(), ..BasketSale::default() };
         self.trade(BasketTrade::Sale(sale), tender)
     }
 

@@ -18,6 +18,6 @@ pub mod sales;
 pub(crate) mod similar_names;
 
 /// Maximum number of orders that one request scans.
-pub const MAX_SCANNED_ORDERS: usize = 20_000;
+pub(crate) const MAX_SCANNED_ORDERS: usize = 20_000;
 /// Number of orders read at a time.
 const SCAN_BATCH_SIZE: usize = 500;

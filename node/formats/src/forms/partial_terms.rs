@@ -263,9 +263,11 @@ impl PartialTermsForm {
             allows_exchange: self.allows_exchange,
             pay_later: self.pay_later.clone(),
         };
-        let mut terms = PartialTerms::default();
-        terms.rules = form.to_changes(currency, zone, faults);
-        terms.donation_note = normalize_text(self.donation_note.as_deref().unwrap_or_default());
+        let mut terms = PartialTerms {
+            rules: form.to_changes(currency, zone, faults),
+            donation_note: normalize_text(self.donation_note.as_deref().unwrap_or_default()),
+            ..PartialTerms::default()
+        };
         faults.check_text("/donation_note", &terms.donation_note, INSTRUCTIONS_CHARS_MAX);
         if !terms.donation_note.is_empty() && !matches!(self.donation, Some(Some(_))) {
             faults.add("/donation_note", "must be sent together with `donation`");

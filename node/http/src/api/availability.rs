@@ -108,9 +108,10 @@ impl RoomTickets {
 /// Converts a performance's availability for the JSON-LD export.
 #[must_use]
 pub fn tickets_left(availability: &PublicAvailability) -> TicketsLeft {
-    let mut left = TicketsLeft::default();
-    left.is_sold_out = availability.is_sold_out();
-    left.price_range = availability.price_range();
-    left.sold_out_categories = availability.sold_out_categories().to_vec();
-    left
+    TicketsLeft {
+        is_sold_out: availability.is_sold_out(),
+        price_range: availability.price_range(),
+        sold_out_categories: availability.sold_out_categories().to_vec(),
+        ..TicketsLeft::default()
+    }
 }

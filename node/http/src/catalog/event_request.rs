@@ -58,11 +58,12 @@ impl From<TicketPolicy> for TicketPolicyBody {
 
 impl From<TicketPolicyBody> for TicketPolicy {
     fn from(body: TicketPolicyBody) -> Self {
-        let mut policy = Self::default();
-        policy.asks_for_names = body.attendee_names;
-        policy.name_deadline_hours = body.name_deadline_hours;
-        policy.forbids_transfers = !body.transfers;
-        policy
+        Self {
+            asks_for_names: body.attendee_names,
+            name_deadline_hours: body.name_deadline_hours,
+            forbids_transfers: !body.transfers,
+            ..Self::default()
+        }
     }
 }
 

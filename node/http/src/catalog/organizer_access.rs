@@ -12,17 +12,6 @@ use crate::App;
 use crate::extract::{Caller, ETag, IfMatch};
 use crate::problem::Problem;
 
-/// Returns a catalog writer for an organizer's own organization, or for an operator. Route handlers use
-/// [`CatalogWriter::for_grant`] instead, which also serves the other members.
-///
-/// # Errors
-/// `unauthenticated` for guests; `forbidden` for accounts without the organizer role.
-pub(crate) fn catalog_writer(app: &App, caller: &Caller) -> Result<CatalogWriter, Problem> {
-    let signed = caller.require(Role::Organizer)?;
-    let own = Resource::Organization(OrganizationId::from_owner(signed.account));
-    Ok(CatalogWriter::for_grant(&app.replica, &app.authorize(caller, Permission::EditCatalog, own)?))
-}
-
 /// Returns the version in an optional `If-Match` header.
 pub(crate) fn expected_version(if_match: Option<IfMatch>) -> Option<u64> {
     if_match.and_then(IfMatch::version)

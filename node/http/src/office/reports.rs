@@ -1,6 +1,5 @@
 //! A venue's box office report: till closings, voids and comps, takings by seller, and what resellers owe.
 
-use marquee_compile_once::compile_once;
 use marquee_ledger::{Currency, OfficeId, OrganizationId, TillId, VenueId};
 use marquee_services::RequestContext;
 use marquee_services::office::venue_report::{self, PeriodReport};

@@ -69,12 +69,14 @@ async fn set_organization_controls(
     request: OrganizationRequest,
     Json(form): Json<ControlsBody>,
 ) -> OrganizationResult {
-    let mut controls = OperatorControls::default();
-    controls.refunds_frozen = form.refunds_frozen;
-    controls.exports_frozen = form.exports_frozen;
-    controls.may_use_operator_account = form.may_use_operator_account;
-    controls.catalog_bytes_max = form.catalog_bytes_max;
-    controls.imported_emails_max = form.imported_emails_max;
+    let controls = OperatorControls {
+        refunds_frozen: form.refunds_frozen,
+        exports_frozen: form.exports_frozen,
+        may_use_operator_account: form.may_use_operator_account,
+        catalog_bytes_max: form.catalog_bytes_max,
+        imported_emails_max: form.imported_emails_max,
+        ..OperatorControls::default()
+    };
     moderation::set_controls(&request.context, request.record.id, controls).await?;
     Ok(axum::Json(OrganizationBody::new(&request.context, &request.record)))
 }

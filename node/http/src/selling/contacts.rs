@@ -227,13 +227,15 @@ async fn correct(
     if email.is_none() && bookings.is_some() {
         return Err(Problem::invalid("/email", "is required"));
     }
-    let mut edit = CustomerEdit::default();
-    edit.is_for_buyer = true;
-    edit.name = name;
-    edit.contact = contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref())?;
-    edit.email =
-        email.map(|email| NewEmail::new(email, bookings, idempotency.derive_secret("customer e-mail")));
-    edit.cancels_email = cancel_pending_email;
+    let edit = CustomerEdit {
+        is_for_buyer: true,
+        name,
+        contact: contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref())?,
+        email: email
+            .map(|email| NewEmail::new(email, bookings, idempotency.derive_secret("customer e-mail"))),
+        cancels_email: cancel_pending_email,
+        ..CustomerEdit::default()
+    };
     let customer = customer_actions::edit_customer(context, idempotency.key(), record, edit).await?;
     Ok(axum::Json(CustomerContact::new(customer, context.now_ms())))
 }

@@ -361,20 +361,23 @@ mod tests {
     }
 
     fn invoice_details() -> DocumentDetails {
-        let mut combined = TaxDescription::default();
-        combined.rate = TAX_RATE;
-        combined.name = "sales tax".to_owned();
-        combined.components = vec![("GST".to_owned(), Percent(50_000)), ("QST".to_owned(), Percent(99_750))];
-        let mut exempt = TaxDescription::default();
-        exempt.exemption = "Exempt under article 132".to_owned();
-        let mut details = DocumentDetails::default();
-        details.taxes = vec![combined, exempt];
-        details.note = "Cash accounting".to_owned();
-        details.tenders = vec![Tender::Cash];
-        details.card_part = Some((2_000, 13_498));
-        details.paid_at = Some((unix_ms("2026-10-01T22:30:00Z"), SUMMER_OFFSET_S));
-        details.due_utc_offset_s = SUMMER_OFFSET_S;
-        details
+        let combined = TaxDescription {
+            rate: TAX_RATE,
+            name: "sales tax".to_owned(),
+            components: vec![("GST".to_owned(), Percent(50_000)), ("QST".to_owned(), Percent(99_750))],
+            ..TaxDescription::default()
+        };
+        let exempt =
+            TaxDescription { exemption: "Exempt under article 132".to_owned(), ..TaxDescription::default() };
+        DocumentDetails {
+            taxes: vec![combined, exempt],
+            note: "Cash accounting".to_owned(),
+            tenders: vec![Tender::Cash],
+            card_part: Some((2_000, 13_498)),
+            paid_at: Some((unix_ms("2026-10-01T22:30:00Z"), SUMMER_OFFSET_S)),
+            due_utc_offset_s: SUMMER_OFFSET_S,
+            ..DocumentDetails::default()
+        }
     }
 
     #[test]

@@ -202,12 +202,14 @@ async fn change_card(
     key: IdempotencyKey,
     Json(form): Json<GiftCardChangeForm>,
 ) -> Result<axum::Json<GiftCard>, Problem> {
-    let mut values = CardChangeValues::default();
-    values.expected_balance = form.expected_balance;
-    values.balance = form.balance;
-    values.amount = form.amount;
-    values.is_cash = form.in_cash;
-    values.expires_at = form.expires_at;
+    let values = CardChangeValues {
+        expected_balance: form.expected_balance,
+        balance: form.balance,
+        amount: form.amount,
+        is_cash: form.in_cash,
+        expires_at: form.expires_at,
+        ..CardChangeValues::default()
+    };
     let state =
         gift_cards::change_card_with(&context, key.key(), id, form.action, values, &form.reason).await?;
     Ok(axum::Json(if form.action == CardChange::Replace {

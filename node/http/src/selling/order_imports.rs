@@ -281,13 +281,15 @@ pub(super) fn sheet_options(
     values: Option<&str>,
     is_interactive: bool,
 ) -> Result<ReadOptions, Problem> {
-    let mut options = ReadOptions::default();
-    options.columns = serde_json::from_str(columns.unwrap_or("{}"))
-        .map_err(|error| invalid_parameter("columns", &error.to_string()))?;
-    options.values = serde_json::from_str(values.unwrap_or("{}"))
-        .map_err(|error| invalid_parameter("values", &error.to_string()))?;
-    options.is_interactive = is_interactive;
-    options.detects_contacts = context.replica().feature_level() >= levels::WHOLE_PURCHASES;
+    let options = ReadOptions {
+        columns: serde_json::from_str(columns.unwrap_or("{}"))
+            .map_err(|error| invalid_parameter("columns", &error.to_string()))?,
+        values: serde_json::from_str(values.unwrap_or("{}"))
+            .map_err(|error| invalid_parameter("values", &error.to_string()))?,
+        is_interactive,
+        detects_contacts: context.replica().feature_level() >= levels::WHOLE_PURCHASES,
+        ..ReadOptions::default()
+    };
     Ok(options)
 }
 
@@ -311,11 +313,12 @@ impl OrderImportQuery {
     }
 
     fn import_options(&self) -> ImportOptions {
-        let mut options = ImportOptions::default();
-        options.name = self.name.clone().unwrap_or_default();
-        options.is_dry_run = self.dry_run;
-        options.skips_errors = self.skip_errors;
-        options.sends_email = self.send_email;
-        options
+        ImportOptions {
+            name: self.name.clone().unwrap_or_default(),
+            is_dry_run: self.dry_run,
+            skips_errors: self.skip_errors,
+            sends_email: self.send_email,
+            ..ImportOptions::default()
+        }
     }
 }

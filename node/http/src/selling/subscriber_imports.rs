@@ -71,9 +71,11 @@ async fn import_subscribers(
             .map_err(|detail| Problem::invalid("", &detail))
     })
     .await?;
-    let mut options = ImportOptions::default();
-    options.is_dry_run = query.dry_run;
-    options.skips_errors = query.skip_errors;
+    let options = ImportOptions {
+        is_dry_run: query.dry_run,
+        skips_errors: query.skip_errors,
+        ..ImportOptions::default()
+    };
     file.report = import_subscriber_file(&context, id, found, file.report, options).await?;
     Ok(axum::Json(SheetImportResult::new(file, Vec::new())))
 }

@@ -194,27 +194,6 @@ impl From<Delivery> for DeliveryBody {
     }
 }
 
-/// Returns the webhook service for an organizer's own organization.
-///
-/// # Errors
-/// `forbidden` without the organizer role; `not-found` if webhooks are disabled.
-pub fn organizer_webhooks<'a>(app: &'a App, caller: &Caller) -> Result<WebhookEndpoints<'a>, Problem> {
-    let own = Resource::Organization(OrganizationId::from_owner(caller.account()?.account));
-    organization_webhooks(app, &app.authorize(caller, Permission::ManageWebhooks, own)?)
-}
-
-/// Returns the webhook service for the organization of an authorized caller.
-///
-/// # Errors
-/// `not-found` if webhooks are disabled.
-pub(crate) fn organization_webhooks<'a>(
-    app: &'a App,
-    grant: &Grant,
-) -> Result<WebhookEndpoints<'a>, Problem> {
-    use_cases::require_enabled(app)?;
-    Ok(WebhookEndpoints::for_account(&app.replica, grant.organization.owner()))
-}
-
 /// List webhook endpoints
 #[utoipa::path(
     operation_id = "list_webhook_endpoints",

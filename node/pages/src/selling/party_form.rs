@@ -74,8 +74,7 @@ impl PartyForm {
     }
 
     pub(super) fn to_request(&self) -> PartyRequest {
-        let mut request = PartyRequest::default();
-        request.quantity = self.quantity;
+        let mut request = PartyRequest { quantity: self.quantity, ..PartyRequest::default() };
         request.email.clone_from(&self.email);
         request.price_category = Some(self.price_category.clone()).filter(|key| !key.is_empty());
         request.may_sit_apart = !self.may_sit_apart.is_empty();

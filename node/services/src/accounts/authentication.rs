@@ -159,7 +159,7 @@ pub fn request_recovery(context: &RequestContext, email: &str, is_for_password: 
 ///
 /// # Errors
 /// `credentials-wrong` if it is not an e-mail address.
-pub fn email_variants(email: &str) -> Result<(Vec<EmailAddress>, String), Problem> {
+pub(crate) fn email_variants(email: &str) -> Result<(Vec<EmailAddress>, String), Problem> {
     let wrong = |_no_address| Problem::new(kinds::CREDENTIALS_WRONG);
     // All spellings count against the same account's limit.
     let folded = email.parse::<EmailAddress>().map_err(wrong)?.folded();

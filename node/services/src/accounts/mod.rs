@@ -223,7 +223,7 @@ pub(crate) async fn check_email_available(
 ///
 /// # Errors
 /// If a group does not respond. The deletions that need that group stay pending, and all others are completed.
-pub async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
+pub(crate) async fn finish_deletions(replica: &Replica) -> Result<(), Failure> {
     let mut postponed: BTreeSet<AccountId> = BTreeSet::new();
     let mut silent_venues: BTreeSet<u32> = BTreeSet::new();
     let mut last_failure: Option<Failure> = None;

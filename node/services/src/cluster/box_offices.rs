@@ -70,7 +70,9 @@ pub(super) fn check_box_offices(
 fn assign_options(view: &DirectoryView, assignments: &Assignments, office: NodeId) -> String {
     let with_url = |node: NodeId| format!("--to {node} --staff-url {}", suggested_staff_url(view, node));
     if view.members().any(|node| node.id == office) {
-        return assignments.staff_url(office).map_or_else(|| with_url(office), |_url| format!("--to {office}"));
+        return assignments
+            .staff_url(office)
+            .map_or_else(|| with_url(office), |_url| format!("--to {office}"));
     }
     let is_new = |node: &NodeId| view.is_box_office(*node) && assignments.staff_url(*node).is_none();
     match view.members().map(|node| node.id).filter(is_new).collect::<Vec<_>>()[..] {

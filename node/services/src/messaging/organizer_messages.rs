@@ -175,7 +175,7 @@ pub fn validate_announcement(
 }
 
 /// Validates a scheduled message, and checks that the caller owns the event.
-pub fn validate_message(
+pub(crate) fn validate_message(
     context: &RequestContext,
     event: EventId,
     form: &ScheduledMessageForm,

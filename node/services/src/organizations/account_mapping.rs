@@ -210,13 +210,13 @@ impl DatevClientForm {
             }
             value.clamp(least, most)
         };
-        let mut client = DatevClient::default();
-        client.consultant_number = check("consultant_number", self.consultant_number, 1_001, 9_999_999);
-        client.client_number = check("client_number", self.client_number, 1, 99_999);
-        client.fiscal_year_start_month =
-            check("fiscal_year_start_month", self.fiscal_year_start_month, 1, 12);
-        client.account_length = check("account_length", self.account_length, 4, 8);
-        client
+        DatevClient {
+            consultant_number: check("consultant_number", self.consultant_number, 1_001, 9_999_999),
+            client_number: check("client_number", self.client_number, 1, 99_999),
+            fiscal_year_start_month: check("fiscal_year_start_month", self.fiscal_year_start_month, 1, 12),
+            account_length: check("account_length", self.account_length, 4, 8),
+            ..DatevClient::default()
+        }
     }
 }
 

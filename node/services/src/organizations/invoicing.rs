@@ -180,9 +180,13 @@ fn validate_bank(form: &BankDetailsForm, faults: &mut FieldFaults) -> Option<Ban
 }
 
 fn validate_tax(form: &TaxDescriptionForm, faults: &mut FieldFaults) -> TaxDescription {
-    let mut tax = TaxDescription::default();
-    tax.rate =
-        form.rate_percent.as_ref().and_then(|rate| faults.ok_or_record("/rate_percent", parse_percent(rate)));
+    let mut tax = TaxDescription {
+        rate: form
+            .rate_percent
+            .as_ref()
+            .and_then(|rate| faults.ok_or_record("/rate_percent", parse_percent(rate))),
+        ..TaxDescription::default()
+    };
     (tax.name, tax.exemption) = (normalize_text(&form.name), normalize_text(&form.exemption));
     faults.check_optional_line("/name", &tax.name);
     faults.check_optional_line("/exemption", &tax.exemption);

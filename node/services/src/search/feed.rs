@@ -61,7 +61,7 @@ pub async fn recommend(context: &RequestContext, options: FeedOptions) -> Result
 
 /// Like [`recommend`], for released functions that have no [`RequestContext`].
 #[compile_once]
-pub async fn recommend_for(
+pub(crate) async fn recommend_for(
     node: &dyn NodeServices,
     account: Option<AccountId>,
     ip_prefix: IpPrefix,

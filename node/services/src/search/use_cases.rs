@@ -155,14 +155,16 @@ pub async fn search_with_filter(
     node: &dyn NodeServices,
     request: Search,
 ) -> Result<(SearchOutcome, PerformanceFilter), Problem> {
-    let mut scope = Scope::default();
-    scope.events = request.seller.map(|seller| current_event_ids(node, seller));
-    scope.zones = Arc::clone(&node.finder().venue_places().zones);
-    scope.first_day = request.first_day;
-    scope.last_day = request.last_day;
-    scope.audience = request.audience;
-    scope.time_of_day = request.time_of_day;
-    scope.is_near_guessed = request.is_location_guessed;
+    let scope = Scope {
+        events: request.seller.map(|seller| current_event_ids(node, seller)),
+        zones: Arc::clone(&node.finder().venue_places().zones),
+        first_day: request.first_day,
+        last_day: request.last_day,
+        audience: request.audience,
+        time_of_day: request.time_of_day,
+        is_near_guessed: request.is_location_guessed,
+        ..Scope::default()
+    };
     let mut filter = PerformanceFilter::new(node);
     filter.only_available = request.only_available;
     filter.price_max = request.query.filters.price_max;

@@ -164,8 +164,7 @@ pub fn read_local_contacts(
             None => ContactDetails::default(),
         });
     }
-    let mut gaps = Gaps::default();
-    gaps.is_indexing = !index.covers(&selection.venues)?;
+    let gaps = Gaps { is_indexing: !index.covers(&selection.venues)?, ..Gaps::default() };
     Ok((contacts, gaps))
 }
 

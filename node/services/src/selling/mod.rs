@@ -78,8 +78,8 @@ pub mod waitlist_offers;
 pub mod wallets;
 mod without_gateway;
 
-use std::collections::btree_map::Entry;
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;

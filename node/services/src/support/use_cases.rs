@@ -161,7 +161,7 @@ pub async fn update(
 ///
 /// # Errors
 /// `invalid` if it is empty or too long.
-pub fn validate_message(message: &str) -> Result<String, Problem> {
+pub(crate) fn validate_message(message: &str) -> Result<String, Problem> {
     let text = normalize_text(message);
     match text.chars().count() {
         0 => Err(Problem::invalid("/message", "must contain a message")),

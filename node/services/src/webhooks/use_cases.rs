@@ -196,7 +196,7 @@ pub const fn allowed_destinations(receivers: AllowedEndpoints) -> Option<Destina
 ///
 /// # Errors
 /// `invalid` if the URL is malformed or not allowed.
-pub fn validate_url(node: &dyn NodeServices, url: &str) -> Result<String, Problem> {
+pub(crate) fn validate_url(node: &dyn NodeServices, url: &str) -> Result<String, Problem> {
     let url = normalize_text(url);
     if url.len() > URL_BYTES_MAX {
         return Err(Problem::invalid("/url", &format!("must have at most {URL_BYTES_MAX} characters")));
@@ -211,7 +211,7 @@ pub fn validate_url(node: &dyn NodeServices, url: &str) -> Result<String, Proble
 ///
 /// # Errors
 /// `invalid` if the list is empty or contains an unknown name.
-pub fn parse_event_types(words: &[String]) -> Result<WebhookEventTypes, Problem> {
+pub(crate) fn parse_event_types(words: &[String]) -> Result<WebhookEventTypes, Problem> {
     let known: Vec<&str> = ExtendedEventType::all().map(ExtendedEventType::as_str).collect();
     let kinds: Option<Vec<_>> = words
         .iter()

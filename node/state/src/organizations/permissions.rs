@@ -6,7 +6,6 @@ use std::str::FromStr;
 use marquee_schema::Stored;
 use serde::Deserialize;
 
-
 /// The role of a member or an API key in an organization.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Stored, Deserialize)]
 pub enum MemberRole {

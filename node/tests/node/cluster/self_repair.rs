@@ -125,8 +125,7 @@ async fn operator_pauses_and_resumes_on_the_page() {
         }
     };
     with_timeout("the feature level is raised", is_upgraded).await;
-    let mut settings = ExtendedSettings::default();
-    settings.repair_enabled = true;
+    let settings = ExtendedSettings { repair_enabled: true, ..ExtendedSettings::default() };
     replica.context().set_extended_settings(settings);
     let mut browser = Browser::new(&node);
     let token = create_and_sign_in(&node, "ops@example.com", Some(Role::Operator)).await;

@@ -78,8 +78,7 @@ async fn import_batch(show: &SalesFixture, file: &mut OrderFile, sends_email: bo
 
 async fn is_reusable(show: &SalesFixture, file: &OrderFile, sends_email: bool) -> bool {
     let (context, seller) = (organizer_context(show), OrganizationId::from_owner(ORGANIZER));
-    let mut options = ImportOptions::default();
-    options.sends_email = sends_email;
+    let options = ImportOptions { sends_email, ..ImportOptions::default() };
     can_reuse(&context, seller, &file.orders, &options).await.unwrap()
 }
 

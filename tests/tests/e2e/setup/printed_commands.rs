@@ -113,7 +113,9 @@ async fn a_restored_node_sends_nothing_until_it_is_confirmed() {
     let doctor = node.enter("marquee doctor").await;
     assert_eq!(doctor.status.code(), Some(3), "{}", all_text(&doctor));
     let back_up = find_command(&all_text(&doctor), "backup").unwrap();
-    expect_success(&node.enter(&back_up.replace("KEY_FILE", "monday.key").replace("NEW_DIRECTORY", "monday")).await);
+    expect_success(
+        &node.enter(&back_up.replace("KEY_FILE", "monday.key").replace("NEW_DIRECTORY", "monday")).await,
+    );
     assert!(all_text(&node.enter("marquee doctor").await).contains("the last backup is recent"));
     running.kill();
 

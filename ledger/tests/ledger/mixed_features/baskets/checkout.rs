@@ -79,9 +79,11 @@ impl Model {
         items.sort_by_key(|item| item[0].price == 0);
         items.first()?;
         let (cards, expected) = self.choose_cards(items.concat());
-        let mut sale = BasketSale::default();
-        sale.items = items.iter().map(|item| till_item(&item[0])).collect();
-        sale.cards = cards;
+        let sale = BasketSale {
+            items: items.iter().map(|item| till_item(&item[0])).collect(),
+            cards,
+            ..BasketSale::default()
+        };
         let tender = if self.rng.bool() { CASH } else { Tender::Card };
         let result = self.till.trade(BasketTrade::Sale(sale), tender);
         let Some(mut sold) = expected else { return self.expect_refused_card(&result.unwrap_err()) };

@@ -110,9 +110,8 @@ impl FromRequestParts<App> for Preview {
 }
 
 fn report_page(pagination: &Pagination) -> Result<ReportPage, Problem> {
-    let mut page = ReportPage::default();
-    page.after = pagination.decode_cursor()?;
-    page.limit = pagination.limit;
+    let page =
+        ReportPage { after: pagination.decode_cursor()?, limit: pagination.limit, ..ReportPage::default() };
     Ok(page)
 }
 

@@ -3,7 +3,7 @@
 mod attendees;
 mod baskets;
 pub mod body;
-pub mod buyer_change;
+pub(crate) mod buyer_change;
 pub mod comps;
 mod consent;
 mod debts;
@@ -431,12 +431,14 @@ async fn refund_booking(
     idempotency: IdempotencyKey,
     Json(body): Json<RefundForm>,
 ) -> Result<axum::Json<OrderBody>, Problem> {
-    let mut input = use_cases::RefundInput::default();
-    input.amount = body.amount;
-    input.tickets = body.tickets;
-    input.lines = body.lines;
-    input.reason = body.reason;
-    input.is_credit = body.as_credit;
+    let input = use_cases::RefundInput {
+        amount: body.amount,
+        tickets: body.tickets,
+        lines: body.lines,
+        reason: body.reason,
+        is_credit: body.as_credit,
+        ..use_cases::RefundInput::default()
+    };
     use_cases::refund_order(&context, idempotency.key(), id, input).await?;
     order_response(&app, id, &context)
 }

@@ -161,9 +161,7 @@ pub(in crate::organizer) async fn submit_contact(
     let [phone, address, note] = FIELD_NAMES.map(field);
     let result = match contacts::parse_contact(phone.as_deref(), address.as_deref(), note.as_deref()) {
         Ok(contact) => {
-            let mut edit = CustomerEdit::default();
-            edit.name = field("name");
-            edit.contact = contact;
+            let edit = CustomerEdit { name: field("name"), contact, ..CustomerEdit::default() };
             customer_actions::edit_customer(&context, None, path.0, edit).await
         }
         Err(invalid) => Err(invalid),

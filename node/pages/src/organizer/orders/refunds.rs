@@ -161,12 +161,14 @@ pub(in crate::organizer) async fn issue_refund(
             .with_credit(selection.is_credit);
         use_cases::cancel_tickets(&context, key, id, ActingAs::Seller, tickets, Some(&reason), choices).await
     } else {
-        let mut input = RefundInput::default();
-        input.amount = selection.amount;
-        input.tickets = tickets;
-        input.lines = Some(selection.lines).filter(|lines| !lines.is_empty());
-        input.reason = reason;
-        input.is_credit = selection.is_credit;
+        let input = RefundInput {
+            amount: selection.amount,
+            tickets,
+            lines: Some(selection.lines).filter(|lines| !lines.is_empty()),
+            reason,
+            is_credit: selection.is_credit,
+            ..RefundInput::default()
+        };
         use_cases::refund_order(&context, key, id, input).await
     };
     match form.record_result(done, first_pointer_segment)? {

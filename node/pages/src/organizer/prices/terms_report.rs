@@ -104,9 +104,7 @@ pub(in crate::organizer) fn current_prices(organizer: &OrganizerContext, event: 
 
 /// Reads the cursor in the field `after`.
 pub(in crate::organizer) fn report_page(fields: &FormValues) -> ReportPage {
-    let mut page = ReportPage::default();
-    page.after = fields.get("after").parse().ok();
-    page
+    ReportPage { after: fields.get("after").parse().ok(), ..ReportPage::default() }
 }
 
 /// Returns the URL of `path` after a saved change. It has the counts, because counting again resolves every performance.

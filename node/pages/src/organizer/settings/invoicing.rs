@@ -75,17 +75,21 @@ fn read_form(form: &FormValues, errors: &mut FieldErrors) -> InvoiceSettingsForm
         (form.get("bank-holder"), form.get("bank-iban"), form.get("bank-bic"));
     settings.bank = is_filled("bank-").then_some(bank);
     for prefix in (0..TAXES_MAX).map(|index| format!("taxes-{index}-")).filter(|prefix| is_filled(prefix)) {
-        let mut tax = TaxDescriptionForm::default();
-        tax.rate_percent = rate(&prefix);
-        tax.name = form.get(&format!("{prefix}name"));
-        tax.exemption = form.get(&format!("{prefix}exemption"));
+        let mut tax = TaxDescriptionForm {
+            rate_percent: rate(&prefix),
+            name: form.get(&format!("{prefix}name")),
+            exemption: form.get(&format!("{prefix}exemption")),
+            ..TaxDescriptionForm::default()
+        };
         for part in (0..COMPONENTS_MAX)
             .map(|index| format!("{prefix}components-{index}-"))
             .filter(|part| is_filled(part))
         {
-            let mut component = TaxComponentForm::default();
-            component.name = form.get(&format!("{part}name"));
-            component.rate_percent = rate(&part).unwrap_or_default();
+            let component = TaxComponentForm {
+                name: form.get(&format!("{part}name")),
+                rate_percent: rate(&part).unwrap_or_default(),
+                ..TaxComponentForm::default()
+            };
             tax.components.push(component);
         }
         settings.taxes.push(tax);

@@ -1,9 +1,10 @@
 //! Tests of Stripe Connect.
 
+use marquee_retry::BreakerState;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::{BreakerState, GuardOptions, GuardedGateway};
+use crate::{GuardOptions, GuardedGateway};
 
 /// The `Stripe-Account` header and the body of each request.
 type Requests = Arc<Mutex<Vec<(Option<String>, String)>>>;

@@ -2,8 +2,8 @@
 
 use marquee_cluster::replica::Failure;
 use marquee_compile_once::compile_once;
-use marquee_ledger::pricing::QuantityLimits;
 use marquee_ledger::RequestKey;
+use marquee_ledger::pricing::QuantityLimits;
 use marquee_state::catalog::cache::CatalogIndex;
 use marquee_state::catalog::command::{Action, Command, Outcome, Refusal};
 use marquee_state::catalog::validation::FieldFaults;
@@ -79,8 +79,10 @@ impl CatalogWriter {
             } else if let Action::Reschedule { performance, version, schedule } = &*action {
                 (*performance, *version, *schedule, None)
             } else {
-                let mut extension = RecordExtension::default();
-                extension.limits = limits.cloned().unwrap_or_default();
+                let mut extension = RecordExtension {
+                    limits: limits.cloned().unwrap_or_default(),
+                    ..RecordExtension::default()
+                };
                 donation_note.unwrap_or_default().clone_into(&mut extension.donation_note);
                 return Ok((!extension.is_empty()).then(|| Box::new(extension)));
             };

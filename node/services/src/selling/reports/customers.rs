@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-pub use marquee_cluster::queries::customers::{Customer, CustomerCursor};
 use marquee_cluster::queries::customers::CustomerOrdersQuery;
+pub use marquee_cluster::queries::customers::{Customer, CustomerCursor};
 use marquee_cluster::queries::indexed::{Gaps, Selection};
 use marquee_cluster::reports::customer_list::CustomerScan;
 use marquee_compile_once::compile_once;

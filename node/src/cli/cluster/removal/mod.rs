@@ -164,7 +164,10 @@ async fn run_plan(
         if is_json {
             output::json(&change);
         } else {
-            let text = format!("{}Nothing was changed. To make these changes, run `{command}`.\n", format_steps(&change));
+            let text = format!(
+                "{}Nothing was changed. To make these changes, run `{command}`.\n",
+                format_steps(&change)
+            );
             output::text(&runner.client.options.complete(&text));
         }
         return Ok(ExitCode::SUCCESS);

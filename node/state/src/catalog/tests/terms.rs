@@ -9,8 +9,8 @@ use crate::catalog::entity::Format;
 use crate::catalog::rules::RuleChange;
 use crate::catalog::terms::layers::PRICE_LISTS_MAX;
 use crate::catalog::terms::{
-    ListChoice, ListConditions,  PartialTerms, ResolvedTerms, Resolver, TermsField,
-    TermsLayer, TermsPrice, TermsRefusal, TermsRequest, TermsScope, TermsSource, check_layer_change,
+    ListChoice, ListConditions, PartialTerms, ResolvedTerms, Resolver, TermsField, TermsLayer, TermsPrice,
+    TermsRefusal, TermsRequest, TermsScope, TermsSource, check_layer_change,
 };
 use crate::catalog::validation::FieldFaults;
 use crate::catalog::{ExtendedCommand, ExtendedOutcome};

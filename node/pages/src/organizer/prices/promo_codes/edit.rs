@@ -53,12 +53,14 @@ pub(super) async fn submit(
     if form_state.faulty.is_empty() {
         let is_changed =
             |name: &str| form_state.fields.contains(name) && form_state.fields.get(name) != current.get(name);
-        let mut patch = PromoCodePatch::default();
-        patch.max_uses = is_changed("max_uses").then_some(form.max_uses);
-        patch.budget = is_changed("budget").then_some(form.budget);
-        patch.valid_from = is_changed("valid_from").then_some(form.valid_from);
-        patch.valid_until = is_changed("valid_until").then_some(form.valid_until);
-        patch.presale_from = is_changed("presale_from").then_some(form.presale_from);
+        let mut patch = PromoCodePatch {
+            max_uses: is_changed("max_uses").then_some(form.max_uses),
+            budget: is_changed("budget").then_some(form.budget),
+            valid_from: is_changed("valid_from").then_some(form.valid_from),
+            valid_until: is_changed("valid_until").then_some(form.valid_until),
+            presale_from: is_changed("presale_from").then_some(form.presale_from),
+            ..PromoCodePatch::default()
+        };
         (patch.currency, patch.venue_id, patch.fees) = (form.currency, form.venue_id, form.fees);
         let context = organizer.context();
         let saved =

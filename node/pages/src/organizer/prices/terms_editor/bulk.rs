@@ -92,8 +92,7 @@ pub(in crate::organizer) fn parse_prices(
     state: &mut FormState,
 ) -> Box<PartialTerms> {
     let FormState { fields, faulty, .. } = state;
-    let mut terms = PartialTerms::default();
-    terms.currency = fields.get("currency").parse().ok();
+    let mut terms = PartialTerms { currency: fields.get("currency").parse().ok(), ..PartialTerms::default() };
     for (name, price) in with_price_table(organizer, selected, fields, |table| table.parse(fields, faulty)) {
         if terms.currency.is_none() || price.category.is_none() || price.amount.is_none() {
             faulty.add(name, organizer.localizer.t("lists-fault-amount"));
