@@ -214,7 +214,7 @@ impl OfficeCredentials {
     }
 }
 
-/// The loop of [`run_certificate_renewal`]. It borrows its arguments, so that a worker can restart it.
+/// Renews a confined box office's certificate periodically. Runs until dropped.
 #[compile_once]
 pub async fn renew_certificate(net: &ClusterNetwork, views: &SharedDirectoryView, own: &JoinKey) {
     loop {

@@ -247,7 +247,7 @@ impl ClusterMembership {
         Self::create_full_member(data_dir, files, authority, NodeId(1), (&[], &BTreeSet::new()), lifetime)
     }
 
-    /// Like [`recreate_cluster`](Self::recreate_cluster), and writes the keys through `files`.
+    /// Creates a new cluster from a node of a lost one. The `lost` nodes are permanently rejected.
     ///
     /// # Errors
     /// If the directory already belongs to a cluster or cannot be written.

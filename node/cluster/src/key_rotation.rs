@@ -287,7 +287,7 @@ impl KeyRotation {
     }
 }
 
-/// Like [`offer_https_certificate`], for any name. `None` withdraws the offer.
+/// Lets other full nodes fetch a certificate chain and its key under `name`. `None` withdraws the offer.
 pub fn set_https_certificate_offer(net: &ClusterNetwork, name: &str, pem: Option<&[u8]>) {
     match pem {
         Some(pem) => net.https_certificates.lock().insert(name.to_owned(), Zeroizing::new(pem.to_vec())),

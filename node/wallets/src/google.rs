@@ -70,8 +70,8 @@ impl GoogleWalletClient {
         })
     }
 
-    /// Like [`write_class`](Self::write_class), with the URL of a logo. If Google rejects that, as when it cannot fetch
-    /// the image, the class is written without one.
+    /// Creates a performance's class, or updates it if it differs. If the start changed, phones show a notification. If
+    /// Google rejects the logo, as when it cannot fetch the image, the class is written without one.
     ///
     /// # Errors
     /// Fails if Google rejects the request or does not respond.

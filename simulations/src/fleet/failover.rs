@@ -102,7 +102,8 @@ pub struct SaleOptions {
 }
 
 impl SaleOptions {
-    /// Like [`sell_with_faults`], with these options.
+    /// Sells single seats through the followers, with `buyers` buyers at each, while injecting each fault into the leader
+    /// the given number of times. Then reads every purchase back and verifies the ledgers of all nodes.
     pub fn sell<'a>(
         self,
         program: Executable,

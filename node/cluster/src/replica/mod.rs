@@ -466,7 +466,7 @@ impl Replica {
         Ok(self.snapshot()?.ledger()?.migration_state(venue)?.is_selling())
     }
 
-    /// Like [`propose_forwarded`](Self::propose_forwarded), but keeps an extended answer.
+    /// Proposes an encoded command from another node. A command that this node cannot decode never reaches the log.
     pub(crate) async fn check_and_propose(&self, command: Bytes) -> Result<LogAnswer, Failure> {
         let pacer = &self.0.context.pacer;
         let (cost, pending) = match LogCommand::decode(&command) {

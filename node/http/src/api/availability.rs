@@ -112,6 +112,5 @@ pub fn tickets_left(availability: &PublicAvailability) -> TicketsLeft {
         is_sold_out: availability.is_sold_out(),
         price_range: availability.price_range(),
         sold_out_categories: availability.sold_out_categories().to_vec(),
-        ..TicketsLeft::default()
     }
 }

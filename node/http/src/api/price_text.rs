@@ -16,13 +16,8 @@ pub fn order_fee_notice(texts: Texts, performance: &Performance) -> Option<Strin
     is_charged.then(|| texts.with("price-note-order-fees", "fees", texts.list(&fees)))
 }
 
-/// Joins [`tier_notice`] and [`order_fee_notice`] into one line, which is empty if neither applies.
-#[must_use]
-pub fn price_notice(texts: Texts, performance: &Performance, zone: &TimeZone, now_ms: u64) -> String {
-    price_notice_with_limits(texts, performance, &QuantityLimits::default(), zone, now_ms)
-}
-
-/// Like [`price_notice`], and warns that a limited tier can sell out before its end.
+/// Joins the current early-bird tier and the [`order_fee_notice`] into one line, which is empty if neither applies. Warns
+/// that a limited tier can sell out before its end.
 #[must_use]
 pub fn price_notice_with_limits(
     texts: Texts,

@@ -1,4 +1,4 @@
-//! The body of a request that creates or updates an event: the released [`EventForm`], the note for visitors and the
+//! The body of a request that creates or updates an event: the [`EventForm`], the note for visitors and the
 //! ticket policy.
 //!
 //! `#[serde(flatten)]` would accept unknown fields and lose the JSON pointer of an error, so the other fields are taken
@@ -62,7 +62,6 @@ impl From<TicketPolicyBody> for TicketPolicy {
             asks_for_names: body.attendee_names,
             name_deadline_hours: body.name_deadline_hours,
             forbids_transfers: !body.transfers,
-            ..Self::default()
         }
     }
 }

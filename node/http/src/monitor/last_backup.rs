@@ -19,7 +19,7 @@ pub fn record_backup(data_dir: &Path) -> io::Result<()> {
     fs::File::create_new(path).map(drop)
 }
 
-/// Makes the backups so far no longer count.
+/// Deletes the record of the last backup, so that the node reports none.
 ///
 /// # Errors
 /// If the data directory is not writable.

@@ -75,7 +75,6 @@ async fn set_organization_controls(
         may_use_operator_account: form.may_use_operator_account,
         catalog_bytes_max: form.catalog_bytes_max,
         imported_emails_max: form.imported_emails_max,
-        ..OperatorControls::default()
     };
     moderation::set_controls(&request.context, request.record.id, controls).await?;
     Ok(axum::Json(OrganizationBody::new(&request.context, &request.record)))

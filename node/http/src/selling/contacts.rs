@@ -234,7 +234,6 @@ async fn correct(
         email: email
             .map(|email| NewEmail::new(email, bookings, idempotency.derive_secret("customer e-mail"))),
         cancels_email: cancel_pending_email,
-        ..CustomerEdit::default()
     };
     let customer = customer_actions::edit_customer(context, idempotency.key(), record, edit).await?;
     Ok(axum::Json(CustomerContact::new(customer, context.now_ms())))

@@ -208,7 +208,6 @@ async fn change_card(
         amount: form.amount,
         is_cash: form.in_cash,
         expires_at: form.expires_at,
-        ..CardChangeValues::default()
     };
     let state =
         gift_cards::change_card_with(&context, key.key(), id, form.action, values, &form.reason).await?;

@@ -318,7 +318,6 @@ impl OrderImportQuery {
             is_dry_run: self.dry_run,
             skips_errors: self.skip_errors,
             sends_email: self.send_email,
-            ..ImportOptions::default()
         }
     }
 }

@@ -123,7 +123,7 @@ pub(super) fn named_pdf_response(name: &str, bytes: Vec<u8>) -> Response {
     (headers, bytes).into_response()
 }
 
-/// Like [`render_orders_pdf`], with two tickets per page of the paper that is usual in the venue's country.
+/// Renders the tickets of one seller's orders, with two on each page of the paper that is usual in the venue's country.
 ///
 /// # Errors
 /// If rendering fails.

@@ -110,7 +110,7 @@ impl CatalogWriter {
     }
 }
 
-/// The meaning of a [`WriteError`]. That enum is released and exhaustive, so it carries a restriction as text.
+/// The meaning of a [`WriteError`]. That enum carries a restriction as text.
 pub(crate) enum DecodedWriteError {
     /// The variant has its literal meaning.
     Base(WriteError),

@@ -1,6 +1,4 @@
 //! Writing announcements and scheduled messages to ticket holders. Call these on the organization's group.
-//!
-//! The hidden functions are single steps of a use case, which the HTTP crate's released functions need.
 
 use std::collections::BTreeSet;
 

@@ -215,7 +215,6 @@ impl DatevClientForm {
             client_number: check("client_number", self.client_number, 1, 99_999),
             fiscal_year_start_month: check("fiscal_year_start_month", self.fiscal_year_start_month, 1, 12),
             account_length: check("account_length", self.account_length, 4, 8),
-            ..DatevClient::default()
         }
     }
 }

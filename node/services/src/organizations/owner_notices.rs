@@ -1,6 +1,6 @@
 //! Notices about security and payments to an organization's owners.
 //!
-//! [`MessageSubject`] is released and exhaustive. A notice is therefore stored as an `OrganizationDecision` without an
+//! A notice is stored as an `OrganizationDecision` without an
 //! account, and the last byte of its id holds the kind. A box office's notice names its venue in the partition of the
 //! message's performance.
 //!

@@ -48,7 +48,8 @@ pub enum GatewayWebhookError {
 }
 
 impl Outbox {
-    /// Like [`handle_webhook`](Self::handle_webhook), and returns the payout accounts that the delivery reports as
+    /// Processes a gateway's webhook delivery, until the ledger has each event or a charge task that will report it.
+    /// Returns the payout accounts that the delivery reports as
     /// ready although their organizations do not. The caller must store them.
     ///
     /// # Errors

@@ -59,9 +59,8 @@ pub async fn recommend(context: &RequestContext, options: FeedOptions) -> Result
     recommend_for(context.node(), context.account_id(), IpPrefix::from_ip(context.ip), options).await
 }
 
-/// Like [`recommend`], for released functions that have no [`RequestContext`].
 #[compile_once]
-pub(crate) async fn recommend_for(
+async fn recommend_for(
     node: &dyn NodeServices,
     account: Option<AccountId>,
     ip_prefix: IpPrefix,

@@ -45,7 +45,7 @@ const VENUE_BATCH_SIZE: usize = 4;
 /// A source of the current time, in Unix milliseconds.
 pub type Clock = Arc<dyn Fn() -> u64 + Send + Sync>;
 
-/// Like [`run_supervised_indexer`], and indexes less often while `load` sheds background work.
+/// Indexes catalog changes until `stopping` is canceled, and less often while `load` sheds background work.
 pub async fn run_yielding_indexer(
     workers: &Workers,
     load: &LoadShedder,

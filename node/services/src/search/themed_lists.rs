@@ -49,12 +49,6 @@ pub struct ThemedLists {
     pub last_seats: Vec<ListedEvent>,
 }
 
-/// Use [`PublicAvailability::is_nearly_sold_out`]. This function also counts seats that the public cannot buy.
-#[must_use]
-pub const fn is_nearly_sold_out(free: SeatAvailability) -> bool {
-    free.free > 0 && free.free <= free.capacity / 10
-}
-
 impl ThemedLists {
     /// Builds the themed lists from seat totals, so that seats count even if the public cannot buy them.
     #[must_use]

@@ -163,7 +163,6 @@ pub async fn search_with_filter(
         audience: request.audience,
         time_of_day: request.time_of_day,
         is_near_guessed: request.is_location_guessed,
-        ..Scope::default()
     };
     let mut filter = PerformanceFilter::new(node);
     filter.only_available = request.only_available;

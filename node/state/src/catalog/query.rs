@@ -178,7 +178,7 @@ impl CatalogIndex {
         Page { items, next: None }
     }
 
-    /// Like [`newest_events`](Self::newest_events), for one seller or for all.
+    /// Returns the `limit` most recently announced events that match, of one seller or of all.
     #[must_use]
     pub fn newest_events_of(
         &self,

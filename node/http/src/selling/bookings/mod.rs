@@ -437,7 +437,6 @@ async fn refund_booking(
         lines: body.lines,
         reason: body.reason,
         is_credit: body.as_credit,
-        ..use_cases::RefundInput::default()
     };
     use_cases::refund_order(&context, idempotency.key(), id, input).await?;
     order_response(&app, id, &context)

@@ -167,7 +167,6 @@ pub(in crate::organizer) async fn issue_refund(
             lines: Some(selection.lines).filter(|lines| !lines.is_empty()),
             reason,
             is_credit: selection.is_credit,
-            ..RefundInput::default()
         };
         use_cases::refund_order(&context, key, id, input).await
     };

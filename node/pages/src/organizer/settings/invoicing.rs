@@ -88,7 +88,6 @@ fn read_form(form: &FormValues, errors: &mut FieldErrors) -> InvoiceSettingsForm
             let component = TaxComponentForm {
                 name: form.get(&format!("{part}name")),
                 rate_percent: rate(&part).unwrap_or_default(),
-                ..TaxComponentForm::default()
             };
             tax.components.push(component);
         }

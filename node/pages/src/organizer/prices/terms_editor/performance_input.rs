@@ -271,10 +271,6 @@ fn drop_replaced_overrides(overrides: &mut PartialTerms, fields: &FormValues) {
 fn parse_policy(fields: &FormValues, errors: &mut FieldErrors) -> PartialTermsForm {
     let mut form = PartialTermsForm::default();
     policies::parse_numbers(fields, "refund_hours", &mut form, errors);
-    if !fields.contains(INHERITED_TYPES) {
-        form.refund_until_hours_before.get_or_insert(0);
-        form.refund_share_percent.get_or_insert(100);
-    }
     form
 }
 
