@@ -21,7 +21,7 @@ use crate::journal::{self, ChainLink};
 use crate::layout::{Layout, SeatIndex};
 use crate::limits::{self, Limits};
 use crate::office::rows::OfficeRows;
-use crate::order::{Order, OrderStatus};
+use crate::order::Order;
 use crate::record;
 use crate::refusal::Refusal;
 use crate::rows_read::count_key;

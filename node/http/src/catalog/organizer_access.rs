@@ -2,14 +2,10 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use marquee_services::catalog::CatalogWriter;
-use marquee_state::accounts::Role;
 use marquee_state::catalog::validation::FieldFaults;
-use marquee_state::organizations::{OrganizationId, Permission, Resource};
 use serde::Serialize;
 
-use crate::App;
-use crate::extract::{Caller, ETag, IfMatch};
+use crate::extract::{ETag, IfMatch};
 use crate::problem::Problem;
 
 /// Returns the version in an optional `If-Match` header.

@@ -365,6 +365,7 @@ mod tests {
             rate: TAX_RATE,
             name: "sales tax".to_owned(),
             components: vec![("GST".to_owned(), Percent(50_000)), ("QST".to_owned(), Percent(99_750))],
+            ..TaxDescription::default()
         };
         let exempt =
             TaxDescription { exemption: "Exempt under article 132".to_owned(), ..TaxDescription::default() };
