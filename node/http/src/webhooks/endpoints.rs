@@ -7,10 +7,8 @@ use axum::response::{IntoResponse, Response};
 use jiff::Timestamp;
 use marquee_services::RequestContext;
 use marquee_services::organizations::credentials::CredentialCreator;
-use marquee_services::webhooks::WebhookEndpoints;
 use marquee_services::webhooks::use_cases::{self, AttributedEndpoint};
 pub use marquee_services::webhooks::use_cases::{allowed_destinations, parse_endpoint_id};
-use marquee_state::organizations::{Grant, OrganizationId, Permission, Resource};
 use marquee_state::webhooks::{
     Attempt, Delivery, DeliveryStatus as Fate, Endpoint, EndpointId, EndpointStatus, ExtendedEventType,
     Secret,
@@ -20,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::api::timestamps::format_timestamp;
-use crate::extract::{Access, Caller, IdempotencyKey, Json, PagedList, Pagination};
+use crate::extract::{Access, IdempotencyKey, Json, PagedList, Pagination};
 use crate::problem::Problem;
 use crate::routing::Routes;
 use crate::routing::erased_handler::routes;
