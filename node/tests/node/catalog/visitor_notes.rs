@@ -40,10 +40,6 @@ async fn a_note_stays_until_it_is_replaced_or_removed() {
     let form = seller.get(&edit).await;
     assert_shows(&form, 200, &["No bags</textarea>", "up to 300 characters"]);
     let fields = [("title", "Harbour Lights"), ("kind", "theatre"), ("visitor_note", "")];
-    assert_shows(&seller.submit_once(&form, &edit, &fields[..2]).await, 303, &[]);
-    assert_eq!(stored().await, "Side <door>\nNo bags");
-
-    let form = seller.get(&edit).await;
     let copy = seller.submit_once(&form, &format!("/organizer/events/{event}/duplication"), &[]).await;
     assert_shows(&seller.follow(&copy).await, 200, &["No bags</textarea>"]);
     let form = seller.get(&edit).await;

@@ -23,7 +23,7 @@ fn performance_fields(starts_at: &str) -> Vec<(&str, &str)> {
         ("price-0-0", "45.50"),
         ("price-0-1", "20"),
         ("price-1-0", "15"),
-        ("price-1-1", ""),
+        ("price-1-1", "-"),
         ("refund_hours", "48"),
         ("fee_percent", "10"),
         ("ticket_limit", "6"),
@@ -82,7 +82,7 @@ async fn performance_form_validates_amounts_and_times_per_field() {
         (vec![("doors_at", "2099-05-01T20:00")], "doors_at"),
         (vec![("on_sale_from", "2099-05-02T10:00")], "on_sale_until"),
         (vec![("on_sale_until", "2099-05-09T10:00")], "on_sale_until"),
-        (vec![("price-0-0", ""), ("price-0-1", ""), ("price-1-0", "")], "prices"),
+        (vec![("price-0-0", "-"), ("price-0-1", "-"), ("price-1-0", "-"), ("price-1-1", "-")], "prices"),
         (vec![("concessions[]", "Adult"), ("concessions[]", "Student")], "prices"),
     ] {
         let refused = browser.submit(&form, &path, &override_fields(&base, &instead)).await;

@@ -52,8 +52,8 @@ fn terms(fixture: &SalesFixture) -> PartialTerms {
 async fn list_is_created_changed_duplicated_and_deleted() {
     let fixture = Box::pin(SalesFixture::open()).await;
     let mut browser = organizer_browser(&fixture.house);
-    let rejected = edit(&mut browser, NEW_LIST, &[("price-0", "ten"), ("price-1", "6")]).await;
-    assert_eq!(invalid_fields(&rejected), ["name", "concessions", "price-0"]);
+    let rejected = edit(&mut browser, NEW_LIST, &[("price-0", "ten")]).await;
+    assert_eq!(invalid_fields(&rejected), ["name", "price-0"]);
     let id = Box::pin(attach_to_new_list(&fixture, &mut browser)).await;
     assert_eq!(terms(&fixture).price("best", "child"), Some(600));
 

@@ -184,7 +184,7 @@ async fn operator_names_the_site_of_a_standalone_node() {
     let token = create_and_sign_in(node, "ops@example.com", Some(Role::Operator)).await;
     operator.cookies.insert("marquee_access".to_owned(), token);
     let (form, name, unknown) =
-        (operator.get(PATH).await, ("name", "Quay <b>Tickets"), OrganizationId(1).to_string());
+        (operator.get(PATH).await, ("name", "Quay <b>Tickets"), OrganizationId(999).to_string());
     for invalid in [("color", "blue"), ("single_seller", unknown.as_str())] {
         assert_eq!(operator.submit(&form, PATH, &[name, invalid]).await.status, 422, "{invalid:?}");
     }
