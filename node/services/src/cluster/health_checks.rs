@@ -586,7 +586,6 @@ pub(super) mod tests {
     fn healthy_cluster_has_no_findings() {
         assert_findings(|_cluster| {}, &[]);
         assert_findings(|cluster| cluster.nodes[1].liveness = "suspect".to_owned(), &[]);
-        assert_findings(|cluster| cluster.nodes[2].status = "draining".to_owned(), &[]);
         assert_findings(
             |cluster| cluster.nodes[0].certificate_until = Some("2030-01-01T00:00:00Z".to_owned()),
             &[],
@@ -604,6 +603,7 @@ pub(super) mod tests {
             |cluster| cluster.nodes[1..].iter_mut().for_each(|node| node.liveness = "left".to_owned()),
             &["node-down", "node-down", "no-quorum"],
         );
+        assert_findings(|cluster| cluster.nodes[2].status = "draining".to_owned(), &["node-drained"]);
         assert_findings(|cluster| cluster.groups[0].home = None, &["no-home"]);
         assert_findings(|cluster| cluster.groups[0].paused_venues = 1, &["sales-paused"]);
         assert_findings(|cluster| cluster.groups[0].told_by = "nobody".to_owned(), &["home-silent"]);

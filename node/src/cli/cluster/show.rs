@@ -398,6 +398,8 @@ mod tests {
             findings: vec![HealthFinding {
                 code: text("node-down"),
                 words: text("n3 is away."),
+                severity: text("warning"),
+                action: text("Start it."),
                 ..HealthFinding::default()
             }],
             nodes: vec![
@@ -429,7 +431,7 @@ mod tests {
             told.words,
             "Cluster \"stage\", as reported by n1 us-east at 2026-12-05T19:30:00Z\n\
              2 of 3 nodes alive, 1 of 2 groups with a leader, 2 venues.\n\
-             DEGRADED:\n  node-down         n3 is away.\n"
+             DEGRADED:\n  node-down         n3 is away.\n                    warning\n                    Start it.\n"
         );
         cluster.findings.clear();
         cluster.healthy = true;
